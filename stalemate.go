@@ -108,8 +108,8 @@ func Check(ctx context.Context, h *histories.History, o Options) (*Result, error
 	return resultOf(judge.Judge(ctx, judge.Subject{Name: "the history", History: h}, required), "")
 }
 
-// CheckFile is like Check for a history in a file, in any format that the command reads. The name may
-// also be the folder of a run. It changes no file.
+// CheckFile is like Check for a history in a file, in any format of histories that the command reads, which
+// excludes Kafka's own logs. The name may also be the folder of a run. It changes no file.
 func CheckFile(ctx context.Context, name string, o Options) (*Result, error) {
 	required, err := o.forJudging()
 	if err != nil {

@@ -2,7 +2,7 @@
 
 # If a page is made from a file .jsonl, only the runs that are missing there are done.
 
-troubles: zookeeper kafka ## each trouble on the models and on Kafka: 35 minutes; TROUBLES="-only kafka-zk" does a part
+troubles: zookeeper kafka ## each trouble on the toys and on Kafka: 35 minutes; TROUBLES="-only kafka-zk" does a part
 	CGO_ENABLED=0 $(GO) run ./cmd/internal/dev/troubles $(TROUBLES)
 
 # Distributions have an old NATS, whose conditional writes are broken.

@@ -32,6 +32,8 @@ func TestOrdinaryFilesGetTheRightAnswer(t *testing.T) {
 		{"numbers-read-as-text.jsonl --returns read=typed", exitViolated, "", ""},
 		{"numbers-read-as-text-lag.jsonl --returns read=text" + lagging, exitHolds, "stale reads", ""},
 		{"numbers-read-as-text-lag.jsonl --returns read=text", exitViolated, "stale reads", ""},
+		{"value-beside-not-found.jsonl", exitUsage, "FAIL if it found no value: --word read:found:false=absent", ""},
+		{"value-beside-not-found.jsonl --word read:found:false=absent", exitViolated, "", ""},
 		{"steady-lag-five-values.edn" + lagging, exitHolds, "", "lost"},
 		{"nemesis-crash.edn", exitHolds, "under crash", "no fault recorded"},
 		{"header-line.jsonl", exitViolated, "no requests: 1, first in line 1", ""},

@@ -200,7 +200,7 @@ func (t Trouble) validateCluster(shape systems.Shape) error {
 	needsFailover := t.needsFailover || (t.ProducesMessages && hasCombinedRoles)
 	switch roles := shape.Roles; {
 	case shape.Updates.By == "":
-		return errors.New("it needs a controller and brokers, which only Kafka and its models have")
+		return errors.New("it needs a controller and brokers, which only Kafka, push and kraft have")
 	case shape.Nodes == 1:
 		return errors.New("the cluster is a single broker, which has no other broker to disagree with and cannot have a stale leader")
 	case t.ProducesMessages && roles.Brokers == 1:

@@ -109,7 +109,7 @@ func enableGuards(s systems.System, guards []string) {
 	}
 }
 
-// validateGuards returns an error if a name in --guards-on is a guard of neither model.
+// validateGuards returns an error if a name in --guards-on is a guard of neither toy.
 func validateGuards(guards []string) error {
 	var known []string
 	for _, system := range processes.Systems() {

@@ -98,14 +98,14 @@ func (d *demo) runLeadersScene(ctx context.Context) error {
 		return err
 	}
 	d.print("\n")
-	d.tell("2. Divergence, in two small models of Kafka. In push, a controller writes each change to ZooKeeper and pushes it to the brokers. " +
+	d.tell("2. Divergence, in two toy versions of Kafka. In push, a controller writes each change to ZooKeeper and pushes it to the brokers. " +
 		"In kraft, as with KRaft, brokers fetch one ordered log. In both, some updates now reach a broker late.")
 	return d.showModels(ctx)
 }
 
 func (d *demo) runKraftScene(ctx context.Context) error {
-	d.tell("In kraft, our small model of Kafka, the active controller is cut off from the other nodes, but not from clients. " +
-		"The paths leader and quorum are additions of the model: real KRaft has no linearizable read.")
+	d.tell("In kraft, our toy version of Kafka, the active controller is cut off from the other nodes, but not from clients. " +
+		"The paths leader and quorum are additions of the toy: real KRaft has no linearizable read.")
 	return d.showStaleLeader(ctx, kraftLeaderRun(d.place))
 }
 

@@ -62,7 +62,7 @@ func simulatedRuns(trouble string, seed int64) (all []troubleRun) {
 
 // runDivergenceScene simulates each trouble, and prints the command and the headline of each run.
 func (d *demo) runDivergenceScene(ctx context.Context) error {
-	d.tell("How does Kafka's metadata diverge with ZooKeeper, and why not with KRaft? Two small models are simulated. " +
+	d.tell("How does Kafka's metadata diverge with ZooKeeper, and why not with KRaft? Two toy versions of it are simulated. " +
 		"In push, a controller writes each change to ZooKeeper, and then pushes it to each broker. In kraft, brokers fetch one replicated log. " +
 		"A guard is a protection that Kafka has. If one prevents a trouble, push runs both without it and with it.")
 	for _, trouble := range troubles.OfMetadata() {

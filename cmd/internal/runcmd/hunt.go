@@ -33,7 +33,7 @@ import (
 
 // huntDescription returns the text of the help page for hunting in a system.
 func huntDescription(system string) string {
-	return `hunt searches ` + system + ` for bugs. It makes short runs, called trials. Each trial has a new cluster, random faults and random settings. A setting that you give is not varied.
+	return `hunt searches ` + system + ` for bugs. It makes short runs, called trials. Each trial has random faults and settings, and a new cluster unless you name one that is already running. A setting that you give is not varied.
 
 Trials also save what a crash would leave on the disks, and hunt starts new
 clusters from these crash images.

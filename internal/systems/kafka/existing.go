@@ -87,9 +87,10 @@ broker who leads. With --workload data, they check whether a fetch returns the
 newest value. --workload mixed does both.
 
 Faults need containers, which --compose, --containers, --pods or --ssh names. There
-the default is --workload mixed with --faults isolate-leader. "stalemate run
-kafka-kraft" and "stalemate run kafka-zk" start their own cluster. To check who
-leads your existing topics, use "stalemate watch kafka".`,
+the default is --workload mixed. A cluster that is already running gets only the
+faults that you ask for. "stalemate run kafka-kraft" and "stalemate run kafka-zk"
+start their own cluster. To check who leads your existing topics, use "stalemate
+watch kafka".`,
 		Example: `  stalemate run kafka --addr broker1:9092
 
   # Cut off the leader of a partition in your Compose project, and then the controller.

@@ -1,5 +1,5 @@
-// Command troubles plays each trouble on the models and on real Kafka, and writes the tables of
-// docs/results/systems.md and of the README.
+// Command troubles plays each trouble on the toys and on real Kafka, and writes the table of
+// docs/results/systems.md.
 //
 //	go run ./cmd/internal/dev/troubles [-runs 3] [-only kafka-zk]
 //
@@ -23,8 +23,7 @@ import (
 
 const resultsFile = "docs/results/troubles.jsonl"
 
-// tables has what is written into each document.
-var tables = map[string]func([]result) string{"docs/results/systems.md": wholeTable, "README.md": shortTable}
+const resultsPage = "docs/results/systems.md"
 
 // result is what one run has shown.
 type result struct {
@@ -59,10 +58,7 @@ func updateResults(ctx context.Context, runs int, only string) error {
 		done = append(done, r)
 		return jsonl.Append(resultsFile, r)
 	})
-	for file, table := range tables {
-		err = errors.Join(err, generated.Update(file, "troubles", table(done)))
-	}
-	return err
+	return errors.Join(err, generated.Update(resultsPage, "troubles", wholeTable(done)))
 }
 
 func runOnce(ctx context.Context, run string, seed int) (result, error) {

@@ -121,16 +121,3 @@ func wholeTable(results []result) string {
 	}
 	return text
 }
-
-// shortTable has only the verdicts of real nodes.
-func shortTable(results []result) string {
-	text := formatHeader("trouble", "push without its guard", "push", "Kafka with ZooKeeper", "kraft", "Kafka with KRaft")
-	for _, t := range troubles.OfMetadata() {
-		cells := []string{"`" + t.Name + "`", cellOf(results, push.run(t, false)).worstVerdict()}
-		for _, s := range []subject{push, kafkaZK, kraft, kafkaKRaft} {
-			cells = append(cells, cellOf(results, s.run(t, true)).worstVerdict())
-		}
-		text += formatRow(cells...)
-	}
-	return text
-}

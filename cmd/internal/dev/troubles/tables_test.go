@@ -19,10 +19,8 @@ func TestThePagesShowTheStoredResults(t *testing.T) {
 			t.Errorf("%s has %d runs", run, n)
 		}
 	}
-	for file, table := range tables {
-		if text, err := os.ReadFile(file); err != nil || !strings.Contains(string(text), table(results)) {
-			t.Errorf("%s is out of date, and make troubles writes it: %v", file, err)
-		}
+	if text, err := os.ReadFile(resultsPage); err != nil || !strings.Contains(string(text), wholeTable(results)) {
+		t.Errorf("%s is out of date, and make troubles writes it: %v", resultsPage, err)
 	}
 }
 

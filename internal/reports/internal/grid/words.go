@@ -41,11 +41,11 @@ func (g Grid) Glossary() []string {
 		all = append(all, DifferentFaults)
 	}
 	return append(all,
-		"push and kraft are stalemate's small models of Kafka. In push, a controller writes each change to ZooKeeper, which is the real one unless "+
+		"push and kraft are stalemate's toy versions of Kafka. In push, a controller writes each change to ZooKeeper, which is the real one unless "+
 			"the run is simulated, and pushes it to each broker. In kraft, brokers fetch one ordered log.",
 		"A guard is a protection that Kafka has. The column push has all of them. A trouble switches off the one that prevents it, "+
 			"to show what that guard is for; --guards-on keeps it on. A dash means that no guard was switched off.",
-		"The read paths quorum and leader are additions of these models. Real KRaft has no linearizable read.")
+		"The read paths quorum and leader are additions of these toys. Real KRaft has no linearizable read.")
 }
 
 func (g Grid) hasSystem(system string) bool {

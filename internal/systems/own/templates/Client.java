@@ -1,11 +1,11 @@
-// A client of a key-value store. Each line of standard input is one operation:
+// A client of a key-value database. Each line of standard input is one operation:
 //   {"id":1,"type":"invoke","f":"write","key":"s1-k0","value":7}
 // Send it back with its type changed:
 //   ok    it happened; for a read, "value" is what was read (null: no such key)
 //   fail  it certainly did not happen
 //   info  the outcome is unknown
 // Do not try again, and switch off retries of your client library: a write that is sent
-// twice looks like a bug of the store. If this program ends, the operation counts as
+// twice looks like a bug of the database. If this program ends, the operation counts as
 // info, and the program is started again.
 import java.io.BufferedReader;
 import java.io.InputStreamReader;

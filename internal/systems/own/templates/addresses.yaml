@@ -3,7 +3,7 @@
 #   ${ip}      the address on which the node listens
 #   ${n2.ip}   the address of n2
 #   ${dir}     an empty folder for the node's data
-# This example is a small key-value store: n1 sends its writes to n2 and n3. Add --reorder
+# This example is a small key-value database: n1 sends its writes to n2 and n3. Add --reorder
 # to the command of n1 to see how a bug is found.
 processes:
   n1: ${stalemate} lab store --host ${ip} --port 8080 --followers ${n2.ip}:8080,${n3.ip}:8080

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# A client of a key-value store; it needs curl. Each line of standard input is one operation:
+# A client of a key-value database; it needs curl. Each line of standard input is one operation:
 #   {"id":1,"type":"invoke","f":"write","key":"s1-k0","value":7}
 # Send it back with its type changed:
 #   ok    it happened; for a read, "value" is what was read (null: no such key)
 #   fail  it certainly did not happen
 #   info  the outcome is unknown
-# Do not try again: a write that is sent twice looks like a bug of the store. Where this
+# Do not try again: a write that is sent twice looks like a bug of the database. Where this
 # program ends, the operation counts as info, and the program is started again.
 set -e
 # After these, nothing has happened. After any other error, a write may still take effect.

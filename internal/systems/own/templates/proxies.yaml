@@ -4,7 +4,7 @@
 #   ${n2.port}   the port of n2, at 127.0.0.1; this connection can be cut
 #   ${self.port} the port that the node announces to other nodes
 #   ${dir}       an empty folder for the node's data
-# This example is a small key-value store: n1 sends its writes to n2 and n3. Add --reorder
+# This example is a small key-value database: n1 sends its writes to n2 and n3. Add --reorder
 # to the command of n1 to see how a bug is found.
 processes:
   n1: ${stalemate} lab store --port ${port} --followers 127.0.0.1:${n2.port},127.0.0.1:${n3.port}
