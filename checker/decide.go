@@ -157,7 +157,7 @@ func (v *draft) decideLostAtNextLeader(h *histories.History, misses *missed.Acco
 func (v *draft) decideSplit(h *histories.History, split missed.Split, o *Options) {
 	write := split.First.Write()
 	text := fmt.Sprintf("%s and %s both acknowledged writes from %s to %s, and neither returned any of the other's, which looks like a split brain",
-		h.Nodes[write.Node], h.Nodes[split.First.Read.Node], words.Moment(write.Return, write.Completed), words.Moment(split.Last.Read.Return, split.Last.Read.Completed))
+		h.Nodes[write.Node], h.Nodes[split.First.Read.Node], words.MomentIn(h, write.Return, write.Completed), words.MomentIn(h, split.Last.Read.Return, split.Last.Read.Completed))
 	if len(h.Terms()) == 0 {
 		text += "; to tell, record which node leads"
 	}

@@ -28,7 +28,7 @@ func episodeOf(p *incident.Period, description incident.Description) Episode {
 		e.Successor = new(newTerm(description.Successor))
 	}
 	setCause(&e, description.Candidates)
-	e.Tell(words.Story{Steps: description.Steps})
+	e.Tell(words.Story{Steps: description.Steps, Format: description.Format})
 	return e
 }
 

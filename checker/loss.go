@@ -82,7 +82,7 @@ func proofOfRollback(h *histories.History, e *missed.Entry) Anomaly {
 	read := recorded.IndexOf(h, e.Read)
 	return Anomaly{
 		Kind: verdicts.KindRolledBack, Key: x.Key(e.Read.Key), Node: h.Nodes[e.Read.Node], Witness: x.Witness(write, own, read),
-		Text: fmt.Sprintf("%s; the next leader acknowledged a write of its own in event %d, and afterwards still lacked it: %s", x.Text(write), e.OwnWrite.Completed, x.Text(read)),
+		Text: fmt.Sprintf("%s; the next leader acknowledged a write of its own in %s, and afterwards still lacked it: %s", x.Text(write), words.Event(h, e.OwnWrite.Completed), x.Text(read)),
 	}
 }
 

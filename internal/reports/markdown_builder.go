@@ -75,6 +75,9 @@ func fenced(lines string) string {
 // maxWordsOnScreen is how many words a summary shows before the reader unfolds anything.
 const maxWordsOnScreen = 300
 
+// signature ends the fold. The command recognizes by it that nobody has added notes to a summary, which it may then replace.
+const signature = "Written by stalemate.\n\n"
+
 // priority says in which order sections get room on the screen.
 type priority int
 
@@ -120,7 +123,7 @@ func (m *markdown) oneScreen(sections ...section) {
 		}
 	}
 	if strings.Join(hidden, "") != "" {
-		m.foldParts(head, func() { m.addParts(hidden) })
+		m.foldParts(head, func() { m.addParts(append(hidden, signature)) })
 	}
 }
 

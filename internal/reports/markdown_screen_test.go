@@ -23,7 +23,7 @@ func TestWhatDoesNotFitTheScreenIsFoldedAndNotLost(t *testing.T) {
 	if want := strings.Repeat("story ", 250) + strings.Repeat("doubt ", 20) + strings.Repeat("command ", 10); screen != want {
 		t.Errorf("the screen has %q", screen)
 	}
-	if want := strings.Repeat("scope ", 60) + strings.Repeat("proof ", 100) + "table " + endOfFold; details != want {
+	if want := strings.Repeat("scope ", 60) + strings.Repeat("proof ", 100) + "table " + signature + endOfFold; details != want {
 		t.Errorf("the fold has %q", details)
 	}
 }

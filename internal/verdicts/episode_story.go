@@ -157,12 +157,12 @@ func (e *Episode) Summary() string {
 	return node + " served stale reads"
 }
 
-// When returns "from 8.0 s to 10.0 s", or "at 8.0 s". It uses event numbers if the history has no times.
+// When returns "from 8.0 s to 10.0 s", or "at 8.0 s". It uses lines or event numbers if the history has no times.
 func (e *Episode) When() string {
-	// words.Moment prints a time, or else the index of the event.
+	format := cmp.Or(e.known, &words.Story{}).Format
 	at := func(ms *float64, position int) string {
 		if ms == nil {
-			return words.Moment(histories.UnknownTime, int32(position))
+			return format.Text(words.Instant{Time: histories.UnknownTime, Position: int32(position)})
 		}
 		return words.Moment(int64(math.Round(*ms*1e6)), 0)
 	}

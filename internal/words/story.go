@@ -85,13 +85,23 @@ func (s Step) Spanning(timing Timing, until Instant) Step {
 type TimeFormat struct {
 	Decimals       int
 	InMilliseconds bool
+	// log is the history if it was converted from a log, and otherwise nil.
+	log *histories.History
+}
+
+// TimeFormatOf returns the default format for a history.
+func TimeFormatOf(h *histories.History) TimeFormat {
+	if h.Origins == nil {
+		return TimeFormat{}
+	}
+	return TimeFormat{log: h}
 }
 
 // Text formats an instant: "6.3 s", "61 ms", or "event 12" if the history has no times.
 func (f TimeFormat) Text(at Instant) string {
 	switch {
 	case at.Time == histories.UnknownTime || f.Decimals == 0:
-		return Moment(at.Time, at.Position)
+		return MomentIn(f.log, at.Time, at.Position)
 	case f.InMilliseconds:
 		return timetext.Milliseconds(time.Duration(at.Time), f.Decimals)
 	}
@@ -170,10 +180,11 @@ func earlierFirst(a, b Step) int {
 func (s Story) timeOf(step Step) (label, phrase string) {
 	from := s.Format.Text(step.At)
 	to := s.Format.Text(step.Until)
+	isUntimedOperation := step.Timing == At && step.At.Time == histories.UnknownTime && step.At.SinceInvocation > 0
 	switch {
 	case step.Timing == By:
 		return "by " + from, "By " + from
-	case step.Timing == At && step.At.Time == histories.UnknownTime && step.At.SinceInvocation > 0:
+	case isUntimedOperation && s.Format.log == nil:
 		// A proof names an operation by its first event, so the label has both.
 		return fmt.Sprintf("events %d-%d", step.At.Position-step.At.SinceInvocation, step.At.Position), "At " + from
 	case step.Timing == At || from == to:

@@ -6,6 +6,7 @@ package words
 import (
 	"fmt"
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
@@ -134,4 +135,26 @@ func Versions(registersAreLogs bool) string {
 		return "messages"
 	}
 	return "versions"
+}
+
+// Event names the event at a position. In a user's log, the call and the return of an operation go by its line, as its
+// proof does. h may be nil.
+func Event(h *histories.History, position int32) string {
+	if h != nil && h.Origins != nil {
+		invokedUntil := sort.Search(len(h.Operations), func(i int) bool { return h.Operations[i].Invoked > position })
+		for _, op := range slices.Backward(h.Operations[:invokedUntil]) {
+			if isOwn := op.Invoked == position || op.Completed == position; isOwn && h.OriginOf(&op).Line > 0 {
+				return Place(h, &op)
+			}
+		}
+	}
+	return fmt.Sprintf("event %d", position)
+}
+
+// MomentIn is like Moment, but names an event without a time as Event does.
+func MomentIn(h *histories.History, ns int64, position int32) string {
+	if ns == histories.UnknownTime {
+		return Event(h, position)
+	}
+	return Moment(ns, position)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/text/shorten"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // The proof of a violation is a set of operations that cannot all be right, also called its witness.
@@ -94,8 +95,8 @@ func (x *Explainer) describeAbridgedFailure(f *linear.Failure) verdicts.Anomaly 
 			x.History.Label(c.Element), english.Count(c.More, "time"), english.Count(c.Fewer, "time"), x.Text(last))
 	case b.States != nil:
 		// The early operations are summed up by the states in which they can leave the object.
-		a.Text = fmt.Sprintf("once the %s that had ended by event %d have taken effect, every order is in %s; from there, no order of %s agrees with real time and with what each returned",
-			english.Count(b.Before, "operation"), b.After, describeStates(b.States), these)
+		a.Text = fmt.Sprintf("once the %s that had ended by %s have taken effect, every order is in %s; from there, no order of %s agrees with real time and with what each returned",
+			english.Count(b.Before, "operation"), words.Event(x.History, int32(b.After)), describeStates(b.States), these)
 	default:
 		a.Text = fmt.Sprintf("no order of %s agrees with real time and with what each returned", these)
 		if f.Kind != model.ViolationOrder {

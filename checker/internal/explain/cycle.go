@@ -7,6 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // A divergence of registers is proven by a cycle (order.Flaw): each operation must come before the
@@ -83,7 +84,7 @@ func (x *Explainer) describeOp(op *histories.Operation) string {
 
 func (x *Explainer) valueAndEvent(op *histories.Operation) string {
 	value := x.History.Data.Unpack(order.WroteOrSaw(op))
-	return fmt.Sprintf("%s (event %d)", assignmentText(x.History, x.History.Keys[op.Key], value), op.Invoked)
+	return fmt.Sprintf("%s (%s)", assignmentText(x.History, x.History.Keys[op.Key], value), words.Place(x.History, op))
 }
 
 // valueText returns the value that an operation on a register wrote or saw.

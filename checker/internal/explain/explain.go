@@ -217,13 +217,16 @@ func (x *Explainer) Key(key int32) string {
 // At describes a time if the history has one, else the position in the history.
 func (x *Explainer) At(prefix string, ns int64, position int32) string {
 	if ns == histories.UnknownTime || ns == histories.OpenTime {
-		return fmt.Sprintf("%sevent %d", prefix, position)
+		return prefix + words.Event(x.History, position)
 	}
 	return prefix + words.Seconds(ns)
 }
 
 // span describes the time from start to end of an operation.
 func (x *Explainer) span(op *histories.Operation) string {
+	if op.Call == histories.UnknownTime && x.History.OriginOf(op).Line > 0 {
+		return "in " + words.Place(x.History, op)
+	}
 	return "asked" + x.At(" at ", op.Call, op.Invoked) + " and answered" + x.At(" at ", op.Return, op.Completed)
 }
 

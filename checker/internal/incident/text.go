@@ -28,6 +28,8 @@ type Description struct {
 	// Successor is the term of the leader that had replaced the episode's node, or nil.
 	Successor *histories.Term
 	Steps     []words.Step
+	// Format prints the times of the steps.
+	Format words.TimeFormat
 }
 
 // Totals says how the stale reads of an episode relate to those that the verdict counts for its path.
@@ -56,6 +58,7 @@ func (c *Cluster) Describe(p *Period, totals Totals) Description {
 		d.Candidates = c.causesOfTakeover(p.lostTerm, p.takeover)
 		d.Successor = p.successorTerm(d.Candidates)
 	}
+	d.Format = words.TimeFormatOf(c.History)
 	d.Steps = StepsOfCauses(c.History, d.Candidates)
 	if d.Successor != nil {
 		d.Steps = append(d.Steps, c.takeoverStep(d.Successor))

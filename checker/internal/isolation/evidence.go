@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // A finding has at most two transactions, so that a million of them are cheap. This file finds the rest of the proof
@@ -115,7 +116,7 @@ func (t *teller) whoShowsOrder(a, b, key int32, element histories.Datum) string 
 			of, changes := t.Data.StepKey(s)
 			readsKey := of == key && !changes
 			if readsKey && state <= t.at[s] && t.at[s] < silent {
-				return fmt.Sprintf(", as the read of event %d shows", t.Operations[i].Invoked)
+				return fmt.Sprintf(", as the read of %s shows", words.Place(t.History, &t.Operations[i]))
 			}
 		}
 	}

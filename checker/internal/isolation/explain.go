@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // Anomaly is one violation, with the transactions that prove it.
@@ -279,7 +280,7 @@ func (t *teller) link(a, b int32, e edge, from, to int) verdicts.Link {
 		l.Text += t.laterAppends(b, key, element)
 	}
 	if e == late {
-		l.Text += fmt.Sprintf(", since what it read is from event %d, which was over before %s began", t.sourceBefore(a, b, key), second)
+		l.Text += fmt.Sprintf(", since what it read is from %s, which was over before %s began", words.Event(t.History, t.sourceBefore(a, b, key)), second)
 	}
 	l.Label += " (" + of + ")"
 	return l

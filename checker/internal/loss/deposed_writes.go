@@ -32,7 +32,7 @@ func (s Finder) suspectWritesOfDeposedLeaders(e *Evidence) {
 		write := unfenced.Writes[0]
 		successor := words.Node(unfenced.Term.ReplacedBy.Node)
 		e.Sign = fmt.Sprintf("the deposed leader %s acknowledged %s from %s on, after %s had taken over. No read shows that any such write was kept",
-			words.Node(unfenced.Term.Node), words.Plural(len(unfenced.Writes), "write"), words.Moment(write.Return, write.Completed), successor)
+			words.Node(unfenced.Term.Node), words.Plural(len(unfenced.Writes), "write"), words.MomentIn(s.h, write.Return, write.Completed), successor)
 		e.Remedy = "to tell, read the same keys from " + successor + " afterwards"
 		e.IsSuspected = true
 		e.IsOnlyAtEnd = false

@@ -35,7 +35,8 @@ func (s Finder) lossRemedy() string {
 func (s Finder) describeStrongestSign(signs lossSigns, lost Proven) string {
 	switch {
 	case lost.unproven != nil:
-		return fmt.Sprintf("later answers lack the change of leader in event %d; the history does not show whether the store behind the nodes still has it", lost.unproven.Completed)
+		return fmt.Sprintf("later answers lack the change of leader in %s; the history does not show whether the store behind the nodes still has it",
+			words.Event(s.h, lost.unproven.Completed))
 	case signs.wentOn != nil:
 		return s.describeApparentLoss(signs.wentOn, len(signs.apparent))
 	case signs.first != nil:
@@ -60,20 +61,20 @@ func (s Finder) describeApparentLoss(e *missed.Entry, writes int) string {
 	if !e.WentBack() || !s.model.HasRegistersAsKeys() {
 		write := e.Write()
 		return fmt.Sprintf("%s to be lost. At %s, %s acknowledged %s. At %s, %s lacked it, and never returned it", count,
-			words.Moment(write.Return, write.Completed), words.Node(h.Nodes[write.Node]), which, words.Moment(e.Read.Call, e.Read.Invoked), words.Reader(h, h.Nodes[e.Read.Node], h.Paths[e.Read.Path]))
+			words.MomentIn(h, write.Return, write.Completed), words.Node(h.Nodes[write.Node]), which, words.MomentIn(h, e.Read.Call, e.Read.Invoked), words.Reader(h, h.Nodes[e.Read.Node], h.Paths[e.Read.Path]))
 	}
 	subject := "the value"
 	if key := h.Keys[e.Read.Key]; !key.IsNil() {
 		subject = h.KeyLabel(key)
 	}
 	return fmt.Sprintf("%s to be lost. At %s, %s went back from %s to %s, and the newer values were never read again",
-		count, words.Moment(e.First.Return, e.First.Completed), subject, h.Label(h.Data.Unpack(e.Had.Result)), h.Label(h.Data.Unpack(e.Read.Result)))
+		count, words.MomentIn(h, e.First.Return, e.First.Completed), subject, h.Label(h.Data.Unpack(e.Had.Result)), h.Label(h.Data.Unpack(e.Read.Result)))
 }
 
 // describeLackedWrite describes a write that may be lost, with the read that lacked it.
 func (s Finder) describeLackedWrite(e *missed.Entry) string {
 	reader := "a read" + words.Prefixed(" at ", s.h.Nodes[e.Read.Node])
-	readAt := words.Moment(e.Read.Call, e.Read.Invoked)
+	readAt := words.MomentIn(s.h, e.Read.Call, e.Read.Invoked)
 	if e.Key >= 0 && !s.h.Keys[e.Key].IsNil() {
 		reader = "a read of " + s.h.KeyLabel(s.h.Keys[e.Key]) + words.Prefixed(" at ", s.h.Nodes[e.Read.Node])
 	}
@@ -81,5 +82,5 @@ func (s Finder) describeLackedWrite(e *missed.Entry) string {
 		return fmt.Sprintf("an acknowledged addition may be lost: at %s, %s still returned too small a sum, and no later read shows that the addition was kept", readAt, reader)
 	}
 	return fmt.Sprintf("a write that was acknowledged at %s may be lost: at %s, %s still lacked it, and no later read shows that it was kept",
-		words.Moment(e.Write().Return, e.Write().Completed), readAt, reader)
+		words.MomentIn(s.h, e.Write().Return, e.Write().Completed), readAt, reader)
 }

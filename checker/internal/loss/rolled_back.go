@@ -28,12 +28,12 @@ func (r *rollbackFinder) describeFirstLoss(namesLeaders func(*histories.Operatio
 	write := &h.Operations[first]
 	read := &h.Operations[r.lost[first]]
 	if namesLeaders(write) {
-		return fmt.Sprintf("the change of leader in event %d counts as a lost write, since later answers lack it; the store behind the nodes may still have it", write.Completed)
+		return fmt.Sprintf("the change of leader in %s counts as a lost write, since later answers lack it; the store behind the nodes may still have it", words.Event(h, write.Completed))
 	}
 	if read.F != histories.Read { // the proof is a write that reused the version
 		return fmt.Sprintf(
-			"the first lost write has the value %s, and was acknowledged in event %d with version %d; after a change of leader, event %d gave that version to the write of %s",
-			h.Data.Unpack(model.Written(write)), write.Completed, write.Version, read.Completed, h.Data.Unpack(model.Written(read)))
+			"the first lost write has the value %s, and was acknowledged in %s with version %d; after a change of leader, %s gave that version to the write of %s",
+			h.Data.Unpack(model.Written(write)), words.Event(h, write.Completed), write.Version, words.Event(h, read.Completed), h.Data.Unpack(model.Written(read)))
 	}
 	return fmt.Sprintf(
 		"the first lost write has the value %s, and began in %s; the read that began in %s shows that it was rolled back to %s. More may be lost: without the system's own log, a write that was overwritten leaves no trace",

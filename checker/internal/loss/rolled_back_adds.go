@@ -106,7 +106,7 @@ func describeLostAddsByNode(h *histories.History, lost []int32) (texts []string)
 		// is among the faults that touched the node in that period.
 		period := incident.OnsetBetween(add.Invoked, firstMiss(h, add, final), node)
 		texts = append(texts, fmt.Sprintf("%s acknowledged %d of the lost writes, the first at %s%s",
-			words.Node(node), counts[add.Node], words.Moment(add.Return, add.Completed), lossCauseClause(period.Candidates(faults), add)))
+			words.Node(node), counts[add.Node], words.MomentIn(h, add.Return, add.Completed), lossCauseClause(period.Candidates(faults), add)))
 	}
 	return texts
 }

@@ -87,6 +87,7 @@ func (s *storyFinder) newStoryBuilder(kind divergence.Kind, mainAccesses ...*acc
 
 // chooseTimeFormat picks the unit, and the fewest decimals that tell the main accesses apart.
 func (sb *StoryBuilder) chooseTimeFormat() {
+	sb.TimeFormat = words.TimeFormatOf(sb.History)
 	needsSeconds := func(a *access) bool { return sb.instantOf(a).Time >= int64(100*time.Millisecond) }
 	sb.TimeFormat.InMilliseconds = !slices.ContainsFunc(sb.mainAccesses, needsSeconds)
 	for _, decimals := range []int{1, 3, 4, 6} {

@@ -31,6 +31,6 @@ func (j *judgement) describeSkew(skew *order.Skew) string {
 		return cmp.Or(j.Options.Names.Keys[key], key)
 	}
 	return fmt.Sprintf("at %s, %s had updated %s but not yet %s%s. That is no divergence, since this path is ordered only within each %s",
-		words.Moment(behind.Return, behind.Completed), order.ObserverOf(h, behind).Name(h),
+		words.MomentIn(h, behind.Return, behind.Completed), order.ObserverOf(h, behind).Name(h),
 		keyName(ahead), keyName(behind), words.Prefixed(" on path ", h.Paths[behind.Path]), unit)
 }

@@ -26,7 +26,7 @@ var (
 var (
 	hasMarkdownHeadline = matcher(`^## (PASS|FAIL|UNDECIDED|ERROR|stalemate)[:, ]`)
 	isMarkdownOverview  = matcher(`^## stalemate[: ]`)
-	hasMarkdownEnding   = matcher(`\n(To check (it|them) again: <code>stalemate |\d+ \w+ of this summary are left out).*\s*$`)
+	hasMarkdownEnding   = matcher(`\n(To check (it|them) again: <code>stalemate |\d+ \w+ of this summary are left out|Written by stalemate\.\n\n</details>).*\s*$`)
 )
 
 // isOurMarkdown also looks at the end of a report on one result, because people add their own notes there.

@@ -2,6 +2,7 @@ package serve
 
 import (
 	"encoding/json"
+	"html/template"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -157,7 +158,7 @@ func TestARunsPage(t *testing.T) {
 	})
 	t.Run("a report that is missing is made, and kept nowhere", func(t *testing.T) {
 		status, body, _ := s.get(first + "report.html")
-		if status != http.StatusOK || !strings.Contains(body, "made of first/20261202T120100.000Z") || !strings.Contains(body, lines[7]) {
+		if status != http.StatusOK || !strings.Contains(body, "made of first/20261202T120100.000Z") || !strings.Contains(body, template.HTMLEscapeString(lines[7])) {
 			t.Error(status, body)
 		}
 		if _, err := os.Stat(run.Path("report.html")); !os.IsNotExist(err) {
