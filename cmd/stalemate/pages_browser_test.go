@@ -64,6 +64,7 @@ func TestBrowserGetsFromTheDemosPageToItsRuns(t *testing.T) {
 	openRun()
 	b.Await(`document.querySelector('iframe.report')`)
 	b.Back()
+	b.Await(`document.querySelector('.comparison') && document.readyState === 'complete' && scrollY > 0`) // where the reader had left
 	b.Click(`nav a[href="/"]:not(.home)`)
 	b.Choose("select[name=result]", "FAIL")
 	b.Click(".filter button")

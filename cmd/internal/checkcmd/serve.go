@@ -57,9 +57,6 @@ machine. --beyond-loopback lets other machines connect too.`,
 	return c
 }
 
-// shutdownTime is how long current requests may take when the server is told to stop.
-const shutdownTime = 2 * time.Second
-
 func (f *serveFlags) serve(c *cobra.Command, args []string) error {
 	if err := f.allowed(); err != nil {
 		return cli.ExitWith(cli.ExitUsage, err)
@@ -83,9 +80,8 @@ func (f *serveFlags) serve(c *cobra.Command, args []string) error {
 	stopped := make(chan error, 1)
 	go func() {
 		<-ctx.Done()
-		late, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownTime)
-		defer cancel()
-		stopped <- server.Shutdown(late)
+		// Shutdown would wait for connections that a browser has opened in advance and may never use.
+		stopped <- server.Close()
 	}()
 	fmt.Fprintf(c.OutOrStdout(), "%s is shown at http://%s%s until you press Ctrl-C\n", shown.name, l.Addr(), shown.page)
 	if err = server.Serve(l); errors.Is(err, http.ErrServerClosed) {
