@@ -31,7 +31,7 @@ func TestBrowserFollowsARunningClusterToItsReport(t *testing.T) {
 	b.Click("tbody td:last-child a")
 	b.Await(`document.querySelector('#chart .bar-ok') && document.querySelectorAll('#nodes tr').length > 1`)
 	b.Await(`document.querySelector('#chart .bar-fault') && document.getElementById('chart').textContent.includes('isolate')`)
-	b.Await(`document.querySelector('iframe.report') && !document.getElementById('live')`)
+	b.Await(`document.querySelector('iframe.report') && document.querySelector('.headline .result')`)
 	result := browsertest.Eval[string](b, `document.querySelector('.headline .result').textContent`)
 	b.InFrame = true
 	b.Await(`document.querySelector('h1').textContent.startsWith('` + result + `:') && document.querySelector('#canvas[data-lanes]')`)
