@@ -3,10 +3,12 @@ package checker
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"sync"
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
+	"github.com/stalemate-io/stalemate/checker/internal/explain"
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/loss"
@@ -58,7 +60,9 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 	}
 	asRecorded := h.Fork()             // the verifier must not see what the checks infer
 	h = WithInferredTerms(h, o).Fork() // so that all steps share what is derived from its faults
-	h.RegistersAreLogs = o.Names.RegistersAreLogs
+	if o.Names.RegistersAreLogs {
+		h.MessageKeys = explain.MessageKeys(h)
+	}
 	state := prepare.NewState(h)
 	if log == nil {
 		log = ownlog.LastLists(h)
@@ -209,7 +213,9 @@ func (v *draft) describeHistory(ctx context.Context, h *histories.History, d *ca
 	// v.Leaders has only the terms of the cluster's leaders, so any other term is of a single key.
 	v.KeysHaveLeaders = len(h.Terms()) > len(v.Leaders)
 	v.KeyNames = o.Names.Keys
-	v.RegistersAreLogs = h.RegistersAreLogs
+	for _, key := range slices.Sorted(maps.Keys(h.MessageKeys)) {
+		v.MessageKeys = append(v.MessageKeys, h.KeyLabel(h.Keys[key]))
+	}
 	if panicText := findings.Safely(func() { v.addDivergenceStories(h, d, o, state, lost) }); panicText != "" {
 		v.reportInternalError("some divergences are not told: " + panicText)
 	}

@@ -36,8 +36,9 @@ type History struct {
 	// NilMayBeUnknown is true if the source is in one of Jepsen's formats, in which a read may return nil for a
 	// result that is unknown. Otherwise a read of nil found no value.
 	NilMayBeUnknown bool
-	// RegistersAreLogs changes only how operations are worded: as messages with offsets, and not as values with versions.
-	RegistersAreLogs bool
+	// MessageKeys has the indexes of the keys whose operations are worded as messages with offsets, and not as values
+	// with versions. A check sets it in its own copy of the history.
+	MessageKeys map[int32]bool
 	// Notes describe what was odd but not wrong: time running backwards, a process
 	// used again after an unknown outcome, a truncated last line.
 	Notes []Note

@@ -162,10 +162,12 @@ const maxProof = 20
 func WitnessTable(v *verdicts.Verdict, a *verdicts.Anomaly, width int) *Table {
 	ops := a.Witness
 	place := "event"
+	version := "version"
 	if len(ops) > 0 {
+		version = naming.Version(v, ops[0].Key)
 		place = PlaceHeading(&ops[0])
 	}
-	t := NewTable(place, "called s", "returned s", "client", "node", "operation", naming.Version(v), "")
+	t := NewTable(place, "called s", "returned s", "client", "node", "operation", version, "")
 	nodes := naming.ShortenNodes(v, ops, maxNodeWidth)
 	ops, show := naming.ShortenOperations(ops, width)
 	for _, op := range ops {

@@ -140,7 +140,7 @@ func describeOperationCounts(v *verdicts.Verdict) string {
 	if subjectOf(v) == verdicts.OfTransactions { // the table of paths counts each transaction that reads
 		return outcomesText(t.Writes, "writing transaction") + " and " + outcomesText(t.Reads, "read-only transaction")
 	}
-	if v.RegistersAreLogs {
+	if naming.HasOnlyMessages(v) {
 		return outcomesText(t.Writes, "sent message") + " and " + outcomesText(t.Reads, "fetch request")
 	}
 	return outcomesText(t.Writes, "write") + prefixed(", ", acceptedMoves(t.Writes)) + " and " + outcomesText(t.Reads, "read")

@@ -252,7 +252,7 @@ func timeOfLastWrongFact(story *divergence.Story) (ms *float64) {
 
 // lostText says how many acknowledged writes or messages are lost.
 func lostText(v *verdicts.Verdict) string {
-	if v.RegistersAreLogs {
+	if naming.HasOnlyMessages(v) {
 		return v.LostTextOf("message")
 	}
 	return v.LostText()

@@ -140,3 +140,16 @@ func TestKafkasSummaryFitsOneScreen(t *testing.T) {
 		t.Errorf("the tables are not folded, or an offset is called a version:\n%s", summary)
 	}
 }
+
+func TestInAMixedRunOnlyTheKeysWithMessagesHaveOffsets(t *testing.T) {
+	info := runs.Info{System: "kafka", Model: "leadership", Topic: "t", Promises: map[string]string{"fetch": "ordered-lag", "broker": "ordered-lag"}}
+	const start = "default every=1s; 0: k1 write t-0 k1/1 version=1; 0: k1 write t-0 k2/2 version=2; 0: k1 write t-1 7 version=0; 0: k1 write t-1 8 version=1"
+	for story, want := range map[string]string{
+		"1: k2 read t-0 k2/2 version=2 path=broker; 1: k2 read t-0 k1/1 version=1 path=broker": "operation version .* read partition 0 -> k1/1",
+		"1: k2 read t-1 8 version=1 path=fetch; 1: k2 read t-1 7 version=0 path=fetch":         "operation offset .* fetch partition 1 up to 7",
+	} {
+		if text, _ := reportsOfRun(t, info, start, story); !regexp.MustCompile(want).MatchString(text) {
+			t.Errorf("no %q in:\n%s", want, text)
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/reports/internal/naming"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/internal/words"
 )
@@ -45,7 +46,7 @@ func keptWord(p PathAnswer) string {
 }
 
 // behindHead is the head of the column that says how far the worst read was behind.
-func behindHead(v *verdicts.Verdict) string { return words.Versions(v.RegistersAreLogs) }
+func behindHead(v *verdicts.Verdict) string { return words.Versions(naming.HasOnlyMessages(v)) }
 
 // mostNodes is how many nodes a table has.
 const mostNodes = 50

@@ -37,9 +37,9 @@ type HistoryResult struct {
 	RecordsBehind []RecordsBehind `json:"records_behind,omitempty"`
 	// KeyNames has the names that stories use in place of some keys, such as "partition 11".
 	KeyNames map[string]string `json:"key_names,omitempty"`
-	// RegistersAreLogs is set if each key is a partition. A write then sends a message, a read returns the last one,
-	// and a version is an offset.
-	RegistersAreLogs bool `json:"registers_are_logs,omitempty"`
+	// MessageKeys are the keys that stand for the messages of a partition. A write then sends a message, a read returns
+	// the last one, and a version is an offset.
+	MessageKeys []string `json:"message_keys,omitempty"`
 
 	// Leaders says who led the cluster when, if the history records it.
 	Leaders []Term `json:"leaders,omitempty"`

@@ -121,17 +121,17 @@ func Place(h *histories.History, op *histories.Operation) string {
 	return fmt.Sprintf("event %d", op.Invoked)
 }
 
-// Version returns the word for the version of a value. If registers stand for logs of messages, that is an offset.
-func Version(registersAreLogs bool) string {
-	if registersAreLogs {
+// Version returns the word for the version of a value. For a message, that is its offset.
+func Version(isOfMessages bool) string {
+	if isOfMessages {
 		return "offset"
 	}
 	return "version"
 }
 
 // Versions returns the unit in which a stale read is behind.
-func Versions(registersAreLogs bool) string {
-	if registersAreLogs {
+func Versions(isOfMessages bool) string {
+	if isOfMessages {
 		return "messages"
 	}
 	return "versions"

@@ -151,7 +151,7 @@ func (x *Explainer) describeKeyAndValue(op *histories.Operation) (text string) {
 		}
 	}
 	if op.Version != histories.UnknownVersion {
-		text += fmt.Sprintf(" (%s %d)", words.Version(x.History.RegistersAreLogs), op.Version)
+		text += fmt.Sprintf(" (%s %d)", words.Version(x.History.MessageKeys[op.Key]), op.Version)
 	}
 	return text
 }

@@ -145,7 +145,7 @@ func (x *Explainer) Text(i int32) string {
 		b.WriteString(", acknowledged" + x.At(" at ", op.Return, op.Completed))
 	}
 	if op.Version != histories.UnknownVersion {
-		fmt.Fprintf(&b, " (%s %d)", words.Version(x.History.RegistersAreLogs), op.Version)
+		fmt.Fprintf(&b, " (%s %d)", words.Version(x.History.MessageKeys[op.Key]), op.Version)
 	}
 	return b.String()
 }
@@ -162,7 +162,7 @@ func (x *Explainer) Deed(op *histories.Operation) string {
 		return label
 	}
 	to := x.Key(op.Key)
-	if x.History.RegistersAreLogs && (op.F == histories.Read || op.F == histories.Write) {
+	if x.History.MessageKeys[op.Key] && (op.F == histories.Read || op.F == histories.Write) {
 		return x.messageDeed(op, to)
 	}
 	switch op.F {
@@ -259,7 +259,7 @@ func (x *Explainer) StaleRead(s *order.StaleRead, kind verdicts.Kind, proof ...i
 		fmt.Fprintf(&b, ", %s earlier", words.Milliseconds(s.Lag))
 	}
 	if s.Behind > 1 {
-		fmt.Fprintf(&b, "; it was %d %s behind", s.Behind, words.Versions(h.RegistersAreLogs))
+		fmt.Fprintf(&b, "; it was %d %s behind", s.Behind, words.Versions(h.MessageKeys[read.Key]))
 	}
 	if len(proof) > 0 {
 		b.WriteString("; in every order of the writes, this or another final read is stale")

@@ -3,7 +3,23 @@ package explain
 import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
+
+// MessageKeys returns the keys to which messages were sent. The other keys of a run on Kafka hold the leader of a partition.
+func MessageKeys(h *histories.History) map[int32]bool {
+	keys := map[int32]bool{}
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		if op.F != histories.Write || op.Argument == model.NilDatum || keys[op.Key] {
+			continue
+		}
+		if _, _, namesLeader := words.Leadership(h.Data.Unpack(op.Argument)); !namesLeader {
+			keys[op.Key] = true
+		}
+	}
+	return keys
+}
 
 // messageDeed describes a read or a write of a register that stands for the last message of a partition.
 func (x *Explainer) messageDeed(op *histories.Operation, partition string) string {

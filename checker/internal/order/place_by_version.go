@@ -66,7 +66,7 @@ func (r *resolver) placeWrite(reg *registerOrder, write, state int32) {
 	if !hasOtherValue && !needsOwnVersion {
 		return
 	}
-	why := "two writes were acknowledged with one " + words.Version(r.view.History.RegistersAreLogs)
+	why := "two writes were acknowledged with one " + words.Version(r.view.History.MessageKeys[ops[write].Key])
 	if maker == noOp || !isVersionedWrite(&ops[maker]) {
 		// "write 1, outcome unknown; read 1, version 3; cas from 2 to 2, version 3"
 		why = "the write was acknowledged with a version that a read shows to be taken"

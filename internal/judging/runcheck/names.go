@@ -30,8 +30,7 @@ var copyNames = map[string]string{
 // displayNames returns the names that the explanation of a divergence uses for the run's keys, read
 // paths and metadata store.
 func displayNames(info *runs.Info, h *histories.History) divergence.Names {
-	names := divergence.Names{Keys: partitionNames(info.Topic, h)}
-	names.RegistersAreLogs = known.BySystem[info.System].RegistersAreLogs && info.Model != checker.Leadership.String()
+	names := divergence.Names{Keys: partitionNames(info.Topic, h), RegistersAreLogs: known.BySystem[info.System].RegistersAreLogs}
 	s := Named(info.System)
 	if s == nil || info.Model != checker.Leadership.String() {
 		return names

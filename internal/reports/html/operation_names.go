@@ -9,7 +9,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/naming"
 	"github.com/stalemate-io/stalemate/internal/text/shorten"
-	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // maxDeed is the maximum length of what an operation did, in characters.
@@ -22,9 +21,8 @@ type operationNames struct {
 	Files []string `json:"files"`
 	// Clients has the name of each process, such as "client 3" or "Thread-1".
 	Clients map[int32]string `json:"clients"`
-	// Version is what the system calls the version of an operation, and Behind the unit in which a read is behind.
-	Version string `json:"version"`
-	Behind  string `json:"behind"`
+	// HasMessages says of each key whether its values are messages, and its versions offsets.
+	HasMessages []bool `json:"hasMessages"`
 }
 
 // deedKey has all that decides how an operation is worded.
@@ -38,7 +36,8 @@ type deedKey struct {
 
 // nameOperations adds the columns that say what each operation did, and where it stands in the user's log.
 func (p *picture) nameOperations(c *columns) operationNames {
-	names := operationNames{Clients: map[int32]string{}, Version: naming.Version(p.in.Verdict), Behind: words.Versions(p.in.Verdict.RegistersAreLogs)}
+	names := operationNames{Clients: map[int32]string{}}
+	names.HasMessages = xslices.ConvertAll(p.keyTexts(), func(key string) bool { return naming.HasMessages(p.in.Verdict, key) })
 	deeds := make([]int32, len(p.chosen))
 	files := make([]int32, len(p.chosen))
 	lines := make([]int32, len(p.chosen))

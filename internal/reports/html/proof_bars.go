@@ -123,7 +123,7 @@ func newBars(v *verdicts.Verdict, a *verdicts.Anomaly, c *clock) (bars []*bar, o
 			b.time = c.text(call)
 		}
 		b.label = reports.Deed(w, " → ", show, reports.CycleKeys(a, n))
-		b.above = joinKnown(nodes.Of(w.Node), placeOf(w), versionOf(v, w))
+		b.above = joinKnown(nodes.Of(w.Node), placeOf(w), versionOf(v, &a.Witness[n]))
 		bars = append(bars, b)
 		labels = append(labels, b.label)
 		operations = append(operations, i)
@@ -147,7 +147,7 @@ func versionOf(v *verdicts.Verdict, w *verdicts.Witness) string {
 	if w.Version == nil {
 		return ""
 	}
-	return fmt.Sprint(naming.Version(v), " ", *w.Version)
+	return fmt.Sprint(naming.Version(v, w.Key), " ", *w.Version)
 }
 
 func markDeadEnd(bars []*bar, end *verdicts.DeadEnd) {

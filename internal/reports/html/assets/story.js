@@ -9,6 +9,7 @@ function element(tag, text, name) {
 }
 
 const deed = (data, i) => data.names.deeds[data.deed[i]];
+const versionWord = (data, key) => (data.names.hasMessages[key] ? 'offset' : 'version');
 const clientOf = (data, i) => data.names.clients[data.process[i]];
 
 function milliseconds(us) {
@@ -26,7 +27,7 @@ function spanOf(data, i) {
 
 function stalenessOf(data, i) {
   const missed = data.missed[i];
-  const text = 'Stale' + (data.lag[i] >= 0 ? ' by ' + milliseconds(data.lag[i]) : '') + ', and ' + plural(data.behind[i], data.names.behind.slice(0, -1)) + ' behind.';
+  const text = 'Stale' + (data.lag[i] >= 0 ? ' by ' + milliseconds(data.lag[i]) : '') + ', and ' + plural(data.behind[i], data.names.hasMessages[data.key[i]] ? 'message' : 'version') + ' behind.';
   if (missed < 0) return text;
   return text + ' It began after ' + clientOf(data, missed) + ' had completed ' + deed(data, missed) + ' (' + numberOf(data, missed) + ').';
 }
@@ -38,7 +39,7 @@ function storyOf(data, i) {
   let who = clientOf(data, i);
   if (data.node[i] > 0) who += ' through ' + data.nodes[data.node[i]];
   if (data.paths[data.path[i]]) who += ', path ' + data.paths[data.path[i]];
-  if (data.version[i] !== -1) who += ', ' + data.names.version + ' ' + data.version[i];
+  if (data.version[i] !== -1) who += ', ' + versionWord(data, data.key[i]) + ' ' + data.version[i];
   out.push(element('p', who));
   if (data.timed) out.push(element('p', spanOf(data, i)));
   if (data.flags[i] & STALE) out.push(element('p', stalenessOf(data, i), 'lag'));
@@ -64,7 +65,7 @@ function storyOfState(data, key, states, n) {
   p.append(element('b', 'True value: ' + (data.keys[key] ? data.keys[key] + ' = ' : '') + data.values[states.value[n]]));
   const until = n + 1 < states.at.length ? clock(data, states.at[n + 1]) : 'the end';
   const out = [p, element('p', 'known from ' + clock(data, states.at[n]) + ' to ' + until +
-    (states.version[n] !== -1 ? ', ' + data.names.version + ' ' + states.version[n] : '') + ', state ' + n + ' of ' + (states.at.length - 1))];
+    (states.version[n] !== -1 ? ', ' + versionWord(data, key) + ' ' + states.version[n] : '') + ', state ' + n + ' of ' + (states.at.length - 1))];
   if (states.op[n] >= 0) out.push(...storyOf(data, states.op[n]).slice(0, data.timed ? 3 : 2));
   return out;
 }

@@ -22,7 +22,7 @@ func Key(v *verdicts.Verdict, key string) string {
 
 // Anomaly returns an anomaly of a verdict as reports show it. It does not change its argument. The verdict may be nil.
 func Anomaly(v *verdicts.Verdict, a *verdicts.Anomaly) *verdicts.Anomaly {
-	if v == nil || (len(v.KeyNames) == 0 && !v.RegistersAreLogs) {
+	if v == nil || (len(v.KeyNames) == 0 && len(v.MessageKeys) == 0) {
 		return a
 	}
 	rename := replacerOf(v.KeyNames).Replace
@@ -57,7 +57,7 @@ func Anomaly(v *verdicts.Verdict, a *verdicts.Anomaly) *verdicts.Anomaly {
 func Operation(v *verdicts.Verdict, op verdicts.Witness) verdicts.Witness {
 	op.Key = Key(v, op.Key)
 	switch {
-	case !v.RegistersAreLogs:
+	case !HasMessages(v, op.Key):
 	case op.F == "write":
 		op.Label = "send " + op.Value.Display() + " to " + op.Key
 	case op.F != "read":
@@ -71,13 +71,27 @@ func Operation(v *verdicts.Verdict, op verdicts.Witness) verdicts.Witness {
 	return op
 }
 
-// Version returns what reports call the version of an operation. The verdict may be nil.
-func Version(v *verdicts.Verdict) string {
-	return words.Version(v != nil && (v.RegistersAreLogs || v.Model == logModel))
+// HasMessages reports whether a key holds messages. It accepts both names of a key. The verdict may be nil.
+func HasMessages(v *verdicts.Verdict, key string) bool {
+	if v == nil {
+		return false
+	}
+	return v.Model == logModel || slices.ContainsFunc(v.MessageKeys, func(own string) bool { return key == own || key == Key(v, own) })
 }
 
-// logModel is the data model whose operations are sends and polls.
-const logModel = "log"
+// HasOnlyMessages reports whether all registers of a run hold messages, and none the leader of a partition.
+func HasOnlyMessages(v *verdicts.Verdict) bool {
+	return len(v.MessageKeys) > 0 && v.Model != leadershipModel
+}
+
+// Version returns what reports call a version of a key. The verdict may be nil.
+func Version(v *verdicts.Verdict, key string) string { return words.Version(HasMessages(v, key)) }
+
+// The names of two data models.
+const (
+	logModel        = "log"
+	leadershipModel = "leadership"
+)
 
 // replacerOf prefers the longest key, so that t-1 is not found in t-12.
 func replacerOf(names map[string]string) *strings.Replacer {
