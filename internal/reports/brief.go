@@ -27,6 +27,7 @@ func (p *printer) writeBrief(j *Judged, f *finding.Finding) {
 	}
 	p.WriteByte('\n')
 	p.writeLabelled("verdict", j.verdictText())
+	p.writeLabelled("", j.noMessageLost())
 	p.writeLabelled("proof", j.confirmedBroken())
 	p.writeLabelled("proof", j.verified())
 	if breaksStrongerLevel(v) && (j.PassesDivergent() || (v.Tested == nil && !j.hasPaths() && isAbout(f, verdicts.AboutLevel))) {

@@ -49,3 +49,12 @@ func (j *Judged) reservationsOfPass(f *finding.Finding) (clauses []string) {
 	}
 	return clauses
 }
+
+// noMessageLost returns a clause for a run on Kafka that passed, if its history also rules out a loss. Otherwise it returns "".
+func (j *Judged) noMessageLost() string {
+	v := j.Verdict
+	if len(v.MessageKeys) == 0 || j.answer() != verdicts.Holds || v.JudgeLoss().Status != verdicts.LossNone {
+		return ""
+	}
+	return "no acknowledged message was lost"
+}

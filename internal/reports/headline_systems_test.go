@@ -153,3 +153,15 @@ func TestInAMixedRunOnlyTheKeysWithMessagesHaveOffsets(t *testing.T) {
 		}
 	}
 }
+
+func TestAPassOfKafkaSaysThatNoMessageWasLostOnlyIfThatIsShown(t *testing.T) {
+	info := runs.Info{System: "kafka", Model: "register", Topic: "t", Promises: map[string]string{"fetch": "ordered-lag"}}
+	const claim = "o acknowledged message was lost"
+	text, summary := reportsOfRun(t, info, "default key=t-1 every=1s; 0: k1 write 7 version=0; 1: k2 read 7 version=0 path=fetch")
+	if screen, _, _ := strings.Cut(summary, "<details>"); !strings.Contains(text, claim) || !strings.Contains(screen, claim) {
+		t.Errorf("a pass does not rule out a loss:\n%s\n%s", text, summary)
+	}
+	if text, summary := reportsOfRun(t, info, uncleanElection...); strings.Contains(text+summary, claim) {
+		t.Errorf("a loss is denied:\n%s", text)
+	}
+}

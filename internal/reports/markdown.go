@@ -105,18 +105,27 @@ func (m *markdown) judged(j *Judged) {
 	}
 	found := j.findings()
 	o := j.openingOf(found)
+	whyPriority := useful
+	if found.Kind == finding.Loss { // it explains only the stale reads of the story
+		whyPriority = folded
+	}
+	scopePriority := useful
+	if j.answer() == verdicts.Holds { // what was tested matters most for a pass
+		scopePriority = essential
+	}
 	m.oneScreen(
 		section{always, func(m *markdown) { m.part("## " + inline(o.FirstLine()) + "\n\n") }},
 		section{essential, func(m *markdown) { m.paragraphs(joinSentences(o.NextStep, o.Advice)) }},
 		section{important, func(m *markdown) { m.labelled("- ", o.Reservations) }},
 		section{essential, func(m *markdown) { m.story(j.Verdict, o) }},
 		section{folded, func(m *markdown) { m.copies(o.Incident) }},
-		section{useful, func(m *markdown) { m.paragraphs(o.Why) }},
+		section{important, func(m *markdown) { m.trouble(j.Verdict.Tested) }},
+		section{whyPriority, func(m *markdown) { m.paragraphs(o.Why) }},
 		section{essential, func(m *markdown) { m.mainProof(j, &found.Finding, o) }},
 		section{essential, func(m *markdown) { m.metadataDifferences(j.Verdict) }},
 		section{important, func(m *markdown) { m.paragraphs(o.Assumed) }},
 		section{important, func(m *markdown) { m.labelled("Also, ", xslices.ConvertAll(o.OtherFindings, sentenceEnd)) }},
-		section{useful, func(m *markdown) { m.paragraphs("Checked " + subject(j) + ". " + o.Scope) }},
+		section{scopePriority, func(m *markdown) { m.paragraphs("Checked " + subject(j) + ". " + o.Scope) }},
 		section{useful, func(m *markdown) { m.labelled("> warning: ", histories.Texts(j.WarningsAfterOpening())) }},
 		section{folded, func(m *markdown) { m.details(j, &found, o) }},
 		section{always, func(m *markdown) { m.command("To check it again: ", j.Again) }},
@@ -131,6 +140,13 @@ func (m *markdown) story(v *verdicts.Verdict, o Opening) {
 		} else {
 			m.part("- **" + inline(step.When) + ":** " + inline(step.Text) + "\n\n")
 		}
+	}
+}
+
+// trouble writes the evidence that the faults of a trouble hit their moment.
+func (m *markdown) trouble(t *verdicts.Tested) {
+	if t != nil && t.Trouble != nil && momentText(t) != "" {
+		m.paragraphs(sentenceEnd("Trouble " + t.Trouble.Name + ": " + momentText(t)))
 	}
 }
 
@@ -318,8 +334,8 @@ func inline(s string) string {
 	var b strings.Builder
 	for n, r := range s {
 		switch {
-		case strings.ContainsRune("\\`*_{}[]<>#|~@&$!^=\"'", r), r == ':' && strings.HasPrefix(s[n:], "://"),
-			r == '.' && strings.HasSuffix(strings.ToLower(s[:n]), "www"), n == 0 && len(s) > 1 && strings.ContainsRune("+-:", r):
+		case strings.ContainsRune("\\`*_{}[]<>#|~@&$!^\"'", r), r == ':' && strings.HasPrefix(s[n:], "://"),
+			r == '.' && strings.HasSuffix(strings.ToLower(s[:n]), "www"), n == 0 && len(s) > 1 && strings.ContainsRune("+-:=", r):
 			fmt.Fprintf(&b, "&#%d;", r)
 		default:
 			b.WriteRune(r)

@@ -214,7 +214,9 @@ func (p *printer) writeOutages(v *verdicts.Verdict) {
 func (p *printer) briefOutages(v *verdicts.Verdict) {
 	all := gravestFirst(v)
 	elects := func(o verdicts.Outage) bool { return isElection(v, &o) }
-	if i := slices.IndexFunc(all, elects); i >= 0 {
+	if i := slices.IndexFunc(all, elects); i >= 0 && v.KeysHaveLeaders { // the clients of one key may have waited longer
+		p.writeLabelled("", "a failover stopped all keys for up to "+spanText(all[i].LengthMS))
+	} else if i >= 0 {
 		p.writeLabelled("", "clients waited up to "+spanText(all[i].LengthMS)+" for a new leader")
 	}
 	all = slices.DeleteFunc(all, elects)

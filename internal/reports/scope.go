@@ -108,6 +108,6 @@ func (j *Judged) scope() string {
 	if j.answer() == verdicts.Violated && j.Ruling.OutageLimit() == nil { // otherwise the opening has it
 		outage = j.outageSentence()
 	}
-	return joinSentences(sentenceEnd("Verdict: "+j.verdictText()), sentenceEnd("Tested: "+tested), sentenceEnd(prefixed("Faults: ", faults)),
-		asSentence(j.untestedBesideFinding()), outage)
+	return joinSentences(sentenceEnd("Verdict: "+j.verdictText()), asSentence(j.noMessageLost()), sentenceEnd("Tested: "+tested),
+		sentenceEnd(prefixed("Faults: ", faults)), asSentence(j.untestedBesideFinding()), outage)
 }

@@ -118,7 +118,7 @@ func compareVerdicts(old, new *verdicts.Verdict, o Options) []Change {
 		d.comparePath(name, olds, news)
 	}
 	d.compareLogChecks(old, new)
-	d.compareLostWrites(old.Lost, new.Lost)
+	d.compareLostWrites(knownLoss(old), knownLoss(new))
 	d.compareLimits(old, new)
 	d.compareOverlaps(old, new)
 	d.compareRequiredLevels(old, new)
@@ -301,6 +301,14 @@ func countChange(what string, old, new int) Change {
 		trend = Better
 	}
 	return Change{What: what, Old: fmt.Sprint(old), New: fmt.Sprint(new), Trend: trend, amount: float64(old), unit: occurrences}
+}
+
+// knownLoss returns how many writes are lost, or nil if that is not known. A verdict may rule out a loss without a count.
+func knownLoss(v *verdicts.Verdict) *verdicts.Lost {
+	if v.Lost == nil && v.JudgeLoss().Status == verdicts.LossNone {
+		return &verdicts.Lost{}
+	}
+	return v.Lost
 }
 
 // compareLostWrites compares whether acknowledged writes were lost. As with anomalies, it does not matter how many.

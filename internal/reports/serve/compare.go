@@ -118,7 +118,7 @@ func anomaliesByKind(x *run) map[string]int {
 }
 
 func settingsByName(x *run) map[string]string {
-	values := map[string]string{}
+	values := map[string]string{"command": command(&x.Info)} // which has the flags that say what is required
 	for _, s := range settings(&x.Info) {
 		values[s.Name] = s.Value
 	}

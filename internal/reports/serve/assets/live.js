@@ -75,7 +75,8 @@
     let state = t.events ? 'In progress.' : 'The servers are starting.';
     if (isChecking) state = 'The clients have finished; the history is being checked.';
     at('phase').textContent = isChecking ? 'being checked' : 'running';
-    at('state').textContent = state + (t.error ? ' Last error: ' + t.error : '');
+    at('state').textContent = state;
+    at('error').textContent = t.error ? 'The latest error that a client got: ' + t.error : '';
     chart(t);
     live.dataset.events = t.events;
   }
