@@ -164,10 +164,11 @@ func (t *Timeline) measure(h *histories.History, s *model.Spec, index *written.I
 	}
 }
 
-// Describe returns an operation as a proof shows it. operation is an index into History.Operations.
+// Describe returns an operation as a proof shows it, but without Text. operation is an index into
+// History.Operations.
 func Describe(h *histories.History, operation int32) Witness {
 	x := explain.Explainer{History: h}
-	return x.Witness(operation)[0]
+	return x.Fields(operation)
 }
 
 // Visualize returns porcupine's drawing of a few operations, with each key separate: an

@@ -46,9 +46,16 @@ func (x *Explainer) Witness(ops ...int32) []verdicts.Witness {
 }
 
 func (x *Explainer) one(i int32) verdicts.Witness {
+	w := x.Fields(i)
+	w.Text = x.Text(i)
+	return w
+}
+
+// Fields returns an operation as a proof has it, but without its sentence, which takes longest to make.
+func (x *Explainer) Fields(i int32) verdicts.Witness {
 	op := &x.History.Operations[i]
 	w := x.Frame(op)
-	w.F, w.Key, w.Value, w.Text = model.FunctionName(x.History, op.F), x.Key(op.Key), x.value(op), x.Text(i)
+	w.F, w.Key, w.Value = model.FunctionName(x.History, op.F), x.Key(op.Key), x.value(op)
 	if op.Version != histories.UnknownVersion {
 		w.Version = new(op.Version)
 	}

@@ -2,6 +2,7 @@ package html
 
 import (
 	"path/filepath"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
@@ -54,11 +55,22 @@ func (p *picture) nameOperations(c *columns) operationNames {
 			names.Clients[op.Process] = p.h.DescribeClient(op.Process)
 		}
 	}
-	names.Deeds = xslices.ConvertAll(names.Deeds, shorten.Among(names.Deeds, maxDeed).Of)
+	shortenLong(names.Deeds)
 	add(c, "deed", deeds)
 	add(c, "file", files)
 	add(c, "line", lines)
 	return names
+}
+
+// shortenLong replaces the deeds that are too long by labels that keep their differences.
+func shortenLong(deeds []string) {
+	isShort := func(deed string) bool { return len(deed) <= maxDeed }
+	labels := shorten.Among(slices.DeleteFunc(slices.Clone(deeds), isShort), maxDeed)
+	for i, deed := range deeds {
+		if !isShort(deed) {
+			deeds[i] = labels.Of(deed)
+		}
+	}
 }
 
 // intern returns the index of a key's text in texts. It appends the text if the key is new.
