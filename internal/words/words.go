@@ -5,6 +5,7 @@ package words
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"sort"
 	"strings"
@@ -137,6 +138,14 @@ func Versions(isOfMessages bool) string {
 	return "versions"
 }
 
+// Number is like Place, but as short as in the table of a proof: "line a.jsonl:3".
+func Number(h *histories.History, op *histories.Operation) string {
+	if origin := h.OriginOf(op); origin.Line > 0 && origin.File != "" {
+		return fmt.Sprintf("line %s:%d", filepath.Base(origin.File), origin.Line)
+	}
+	return Place(h, op)
+}
+
 // Event names the event at a position. In a user's log, the call and the return of an operation go by its line, as its
 // proof does. h may be nil.
 func Event(h *histories.History, position int32) string {
@@ -144,7 +153,7 @@ func Event(h *histories.History, position int32) string {
 		invokedUntil := sort.Search(len(h.Operations), func(i int) bool { return h.Operations[i].Invoked > position })
 		for _, op := range slices.Backward(h.Operations[:invokedUntil]) {
 			if isOwn := op.Invoked == position || op.Completed == position; isOwn && h.OriginOf(&op).Line > 0 {
-				return Place(h, &op)
+				return Number(h, &op)
 			}
 		}
 	}

@@ -165,7 +165,7 @@ func (d *drawing) model() porcupine.Model {
 			x := explain.Explainer{History: d.h}
 			c := input.(*drawn)
 			op := &d.h.Operations[c.Op]
-			text := fmt.Sprintf("%s: %s (%s)", d.h.DescribeClient(op.Process), x.Deed(op), words.Place(d.h, op))
+			text := fmt.Sprintf("%s: %s (%s)", d.h.DescribeClient(op.Process), x.Deed(op), words.Number(d.h, op))
 			if !c.Known {
 				text += ", outcome unknown"
 			}

@@ -84,7 +84,7 @@ func (x *Explainer) describeOp(op *histories.Operation) string {
 
 func (x *Explainer) valueAndEvent(op *histories.Operation) string {
 	value := x.History.Data.Unpack(order.WroteOrSaw(op))
-	return fmt.Sprintf("%s (%s)", assignmentText(x.History, x.History.Keys[op.Key], value), words.Place(x.History, op))
+	return fmt.Sprintf("%s (%s)", assignmentText(x.History, x.History.Keys[op.Key], value), words.Number(x.History, op))
 }
 
 // valueText returns the value that an operation on a register wrote or saw.

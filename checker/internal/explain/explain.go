@@ -232,7 +232,7 @@ func (x *Explainer) At(prefix string, ns int64, position int32) string {
 // span describes the time from start to end of an operation.
 func (x *Explainer) span(op *histories.Operation) string {
 	if op.Call == histories.UnknownTime && x.History.OriginOf(op).Line > 0 {
-		return "in " + words.Place(x.History, op)
+		return "in " + words.Number(x.History, op)
 	}
 	return "asked" + x.At(" at ", op.Call, op.Invoked) + " and answered" + x.At(" at ", op.Return, op.Completed)
 }

@@ -116,7 +116,7 @@ func (t *teller) whoShowsOrder(a, b, key int32, element histories.Datum) string 
 			of, changes := t.Data.StepKey(s)
 			readsKey := of == key && !changes
 			if readsKey && state <= t.at[s] && t.at[s] < silent {
-				return fmt.Sprintf(", as the read of %s shows", words.Place(t.History, &t.Operations[i]))
+				return fmt.Sprintf(", as the read of %s shows", words.Number(t.History, &t.Operations[i]))
 			}
 		}
 	}

@@ -254,8 +254,8 @@ func (x *messenger) pollLinks(polls, sends []logs.Message) (links []verdicts.Lin
 		links = append(links, verdicts.Link{
 			From: slices.Index(rows, sends[n]), To: slices.Index(rows, poll), Key: log, Label: "was polled by",
 			Text: fmt.Sprintf("the transaction of %s sent %s to log %s, which that of %s polled",
-				words.Place(x.History, &x.History.Operations[sends[n].Op]), x.History.Label(x.History.Data.Unpack(step.Value)), x.History.KeyLabel(log),
-				words.Place(x.History, &x.History.Operations[poll.Op])),
+				words.Number(x.History, &x.History.Operations[sends[n].Op]), x.History.Label(x.History.Data.Unpack(step.Value)), x.History.KeyLabel(log),
+				words.Number(x.History, &x.History.Operations[poll.Op])),
 		})
 	}
 	return links
