@@ -186,6 +186,9 @@ func (o *oracle) checkStaleReadsOfStep(step shownStep, counts []string, order ma
 	}
 	ages := o.history.staleReads(order, o.readsOn(path))
 	o.expectCount("stale reads in the story", total, len(ages))
+	if strings.HasPrefix(step.when, "line") { // the converted history does not have the lines of the log
+		return
+	}
 	nodes := namesIn(step.text, o.history.nodes, "node")
 	keys := namesIn(step.text, o.history.keys, "key")
 	maps.DeleteFunc(ages, func(op *plainOp, _ time.Duration) bool {

@@ -38,7 +38,7 @@ const (
 type Run struct {
 	Dir  string
 	Info Info
-	// lock is the locked folder of a run that this process has created, until the run has a verdict or has failed.
+	// lock is the locked run.json of a run that this process has created, until the run has a verdict or has failed.
 	lock *os.File
 }
 
@@ -51,10 +51,11 @@ func Create(store string, info Info) (*Run, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Run{Dir: dir, lock: lockFolder(dir)}
+	r := &Run{Dir: dir}
 	if err := r.SetInfo(info); err != nil {
 		return nil, err
 	}
+	r.lockInfo()
 	return r, runfolder.MarkLatest(dir)
 }
 
@@ -97,6 +98,10 @@ func (r *Run) SetInfo(info Info) error {
 	text, err := json.MarshalIndent(info, "", "  ")
 	if err != nil {
 		return err
+	}
+	if r.lock != nil { // the file is replaced, so the lock moves to the new one
+		r.Unlock()
+		defer r.lockInfo()
 	}
 	if err := r.WriteFile(InfoFile, append(text, '\n')); err != nil {
 		return err

@@ -18,16 +18,16 @@ func (s *store) awaitsVerdict(id string, outcome runs.Outcome) bool {
 func (s *store) isLocked(id string) bool {
 	s.mu.Lock() // two requests that try the lock at once would take each other for the run
 	defer s.mu.Unlock()
-	folder, err := s.root.Open(id)
+	info, err := s.file(path.Join(id, runs.InfoFile))
 	if err != nil {
 		return false
 	}
-	defer func() { _ = folder.Close() }() // it was only read
-	return runs.IsLocked(folder)
+	defer func() { _ = info.Close() }() // it was only read
+	return runs.IsLocked(info)
 }
 
 // quietAfter is how long the files of a run that is not locked may stay the same before the run is considered dead.
-// A lock is not visible on Windows, and may not be from another machine.
+// The lock may not be visible from another machine.
 const quietAfter = 30 * time.Second
 
 func (s *store) wasJustWritten(id string) bool {
