@@ -3,7 +3,6 @@ package checker
 import (
 	"context"
 	"errors"
-	"maps"
 	"slices"
 	"sync"
 
@@ -213,9 +212,10 @@ func (v *draft) describeHistory(ctx context.Context, h *histories.History, d *ca
 	// v.Leaders has only the terms of the cluster's leaders, so any other term is of a single key.
 	v.KeysHaveLeaders = len(h.Terms()) > len(v.Leaders)
 	v.KeyNames = o.Names.Keys
-	for _, key := range slices.Sorted(maps.Keys(h.MessageKeys)) {
+	for key := range h.MessageKeys {
 		v.MessageKeys = append(v.MessageKeys, h.KeyLabel(h.Keys[key]))
 	}
+	slices.Sort(v.MessageKeys)
 	if panicText := findings.Safely(func() { v.addDivergenceStories(h, d, o, state, lost) }); panicText != "" {
 		v.reportInternalError("some divergences are not told: " + panicText)
 	}

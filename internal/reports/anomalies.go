@@ -3,7 +3,6 @@ package reports
 import (
 	"cmp"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reports/internal/naming"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // anomalies lists what went wrong, each with the operations that prove it.
@@ -206,13 +206,10 @@ func PlaceHeading(op *verdicts.Witness) string {
 
 // PlaceCell returns where an operation stands: its line in the user's log, or else its position in the history.
 func PlaceCell(op *verdicts.Witness) string {
-	switch {
-	case op.Line == 0:
+	if op.Line == 0 {
 		return strconv.Itoa(op.Index)
-	case op.File != "":
-		return fmt.Sprintf("%s:%d", filepath.Base(op.File), op.Line)
 	}
-	return strconv.Itoa(op.Line)
+	return words.LineOfLog(op.File, op.Line)
 }
 
 func secondsCell(ms *float64) string {

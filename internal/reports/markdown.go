@@ -333,15 +333,22 @@ func inline(s string) string {
 	}
 	var b strings.Builder
 	for n, r := range s {
-		switch {
-		case strings.ContainsRune("\\`*_{}[]<>#|~@&$!^\"'", r), r == ':' && strings.HasPrefix(s[n:], "://"),
-			r == '.' && strings.HasSuffix(strings.ToLower(s[:n]), "www"), n == 0 && len(s) > 1 && strings.ContainsRune("+-:=", r):
+		if mayBeMarkup(s, n, r) {
 			fmt.Fprintf(&b, "&#%d;", r)
-		default:
+		} else {
 			b.WriteRune(r)
 		}
 	}
 	return b.String()
+}
+
+// mayBeMarkup reports whether the character r, at the offset n of s, could format the text or turn it into a link.
+func mayBeMarkup(s string, n int, r rune) bool {
+	endsScheme := r == ':' && strings.HasPrefix(s[n:], "://")
+	followsWWW := r == '.' && strings.HasSuffix(strings.ToLower(s[:n]), "www")
+	beginsBlock := n == 0 && len(s) > 1 && strings.ContainsRune("+-:=", r)
+	beginsLink := endsScheme || followsWWW
+	return beginsLink || beginsBlock || strings.ContainsRune("\\`*_{}[]<>#|~@&$!^\"'", r)
 }
 
 // code writes text as code. Markdown still interprets markup within the element, so

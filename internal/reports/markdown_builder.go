@@ -108,7 +108,10 @@ func (m *markdown) oneScreen(sections ...section) {
 	room := maxWordsOnScreen - countWords(head)
 	for p := range folded {
 		for i, s := range sections {
-			if words := countWords(rendered[i].parts...); s.priority == p && (p == always || words <= room) {
+			if s.priority != p {
+				continue
+			}
+			if words := countWords(rendered[i].parts...); p == always || words <= room {
 				isShown[i] = true
 				room -= words
 			}

@@ -38,7 +38,7 @@ type HistoryResult struct {
 	// KeyNames has the names that stories use in place of some keys, such as "partition 11".
 	KeyNames map[string]string `json:"key_names,omitempty"`
 	// MessageKeys are the keys that stand for the messages of a partition. A write then sends a message, a read returns
-	// the last one, and a version is an offset.
+	// the last one, and a version is an offset. The keys are sorted.
 	MessageKeys []string `json:"message_keys,omitempty"`
 
 	// Leaders says who led the cluster when, if the history records it.

@@ -140,10 +140,18 @@ func Versions(isOfMessages bool) string {
 
 // Number is like Place, but as short as in the table of a proof: "line a.jsonl:3".
 func Number(h *histories.History, op *histories.Operation) string {
-	if origin := h.OriginOf(op); origin.Line > 0 && origin.File != "" {
-		return fmt.Sprintf("line %s:%d", filepath.Base(origin.File), origin.Line)
+	if origin := h.OriginOf(op); origin.Line > 0 {
+		return "line " + LineOfLog(origin.File, origin.Line)
 	}
 	return Place(h, op)
+}
+
+// LineOfLog returns "3", or "a.jsonl:3" if the log was merged from several files.
+func LineOfLog(file string, line int) string {
+	if file == "" {
+		return fmt.Sprint(line)
+	}
+	return fmt.Sprintf("%s:%d", filepath.Base(file), line)
 }
 
 // Event names the event at a position. In a user's log, the call and the return of an operation go by its line, as its

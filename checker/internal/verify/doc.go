@@ -1,7 +1,7 @@
 // Package verify confirms passes. It receives a history and a certificate, and returns an error unless the certificate
 // shows what is claimed. It searches for nothing, and shares only package histories with the checks, so a bug in a
-// check cannot also be here. Each function follows one definition. Those of levels, staleness and outages are in
-// docs/reference/verdict.md, and those about leaders and lost writes are below.
+// check cannot also be here. Each function follows one definition. docs/reference/verdict.md defines levels,
+// staleness and outages. The definitions for leaders and lost writes are below.
 //
 // Operations are given as indexes into History.Operations. A position is the index of an event in the history, as in
 // Operation.Invoked and Operation.Completed.
@@ -36,7 +36,7 @@
 //
 // # The first write
 //
-// A write is under a later leader than that of some term if its answer has a higher epoch. Without epochs, it must have
+// A write went to a later leader than a term's own if its answer has a higher epoch. Without epochs, it must have
 // gone to another node, which did not keep the role of an even older term, after the term may have been over. That is
 // when the next term that is not doubtful was shown. It is earlier if that term has the field "earliest", or if a fault
 // had cut off, paused or killed the old leader. It is then the later of that field and of 100 ms after the fault took
@@ -70,7 +70,7 @@
 //
 // # The condition stale-leader
 //
-// The stale reads are those of the verified order of the operations. If there is none, every read counts as stale,
+// The verified order of the operations says which reads are stale. If there is no such order, every read counts as stale,
 // except a read of a register in which no other value became known between the sending of its write and its own start.
 // That applies to each step of a transaction too. If a read counts as stale only for lack of an order, the condition is
 // undecided.

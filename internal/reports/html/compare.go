@@ -34,8 +34,8 @@ type comparePage struct {
 	Paths              []reports.CompareTable
 	StaleLeaders       []reports.StaleLeaderRun
 
-	runDirs []string
-	pageDir string
+	// runLinks replaces the escaped folder of each run by a link to its report.
+	runLinks *strings.Replacer
 }
 
 // linkedStory is a story with the link to its run.
@@ -49,13 +49,17 @@ func (p comparePage) WithLink(s grid.Story) linkedStory { return linkedStory{s, 
 
 // LinkRuns escapes a text, and turns each folder of a run in it into a link to that run's report.
 func (p comparePage) LinkRuns(text string) template.HTML {
+	return template.HTML(p.runLinks.Replace(template.HTMLEscapeString(text)))
+}
+
+func newRunLinks(c *reports.Comparison) *strings.Replacer {
 	escape := template.HTMLEscapeString
 	var pairs []string
-	for _, dir := range p.runDirs {
-		link := fmt.Sprintf(`<a href="%s">%s</a>`, escape(relativeURL(p.pageDir, filepath.Join(dir, "report.html"))), escape(dir))
+	for _, dir := range c.Dirs {
+		link := fmt.Sprintf(`<a href="%s">%s</a>`, escape(relativeURL(c.PageDir, filepath.Join(dir, "report.html"))), escape(dir))
 		pairs = append(pairs, escape(dir), link)
 	}
-	return template.HTML(strings.NewReplacer(pairs...).Replace(escape(text)))
+	return strings.NewReplacer(pairs...)
 }
 
 // relativeURL returns the address of a file for a page in a folder. It stays valid if both are moved together.
@@ -75,7 +79,7 @@ func WriteComparison(w io.Writer, c *reports.Comparison) error {
 	p := comparePage{
 		CompareOpening: c.Opening(), Grid: grid.Of(c.Troubles), Style: pageStyle(compareStyle),
 		Moral: grid.Moral, Explanation: cells.Explanation, Marks: cells.Meanings, Paths: c.PathTables(),
-		StaleLeaders: c.StaleLeaders, runDirs: c.Dirs, pageDir: c.PageDir,
+		StaleLeaders: c.StaleLeaders, runLinks: newRunLinks(c),
 	}
 	return writeStaticPage(w, compareText, p)
 }

@@ -36,9 +36,9 @@ type deedKey struct {
 }
 
 // nameOperations adds the columns that say what each operation did, and where it stands in the user's log.
-func (p *picture) nameOperations(c *columns) operationNames {
+func (p *picture) nameOperations(c *columns, keys []string) operationNames {
 	names := operationNames{Clients: map[int32]string{}}
-	names.HasMessages = xslices.ConvertAll(p.keyTexts(), func(key string) bool { return naming.HasMessages(p.in.Verdict, key) })
+	names.HasMessages = xslices.ConvertAll(keys, func(key string) bool { return naming.HasMessages(p.in.Verdict, key) })
 	deeds := make([]int32, len(p.chosen))
 	files := make([]int32, len(p.chosen))
 	lines := make([]int32, len(p.chosen))

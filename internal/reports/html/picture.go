@@ -56,13 +56,7 @@ func shownResult(h *histories.History, op *histories.Operation) histories.Value 
 
 // value returns the index in p.texts of the text for d. If d is new, it adds the text of shown.
 func (p *picture) value(d histories.Datum, shown histories.Value) int32 {
-	n, ok := p.values[d]
-	if !ok {
-		n = int32(len(p.texts))
-		p.values[d] = n
-		p.texts = append(p.texts, shown.Display())
-	}
-	return n
+	return intern(p.values, d, &p.texts, shown.Display)
 }
 
 // The flags of an operation, bit by bit, as the script reads them.
@@ -78,9 +72,9 @@ func (p *picture) pack(anomalies []*anomaly) (string, error) {
 	c := &columns{}
 	p.operations(c)
 	p.orders(c)
-	names := p.nameOperations(c)
-	pages := drawings(anomalies)
 	keys := p.keyTexts()
+	names := p.nameOperations(c, keys)
+	pages := drawings(anomalies)
 	values := p.valueTexts()
 	header := map[string]any{
 		"timed": p.timed, "end": p.end, "total": len(h.Operations), "count": len(p.chosen),

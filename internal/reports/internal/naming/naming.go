@@ -55,9 +55,10 @@ func Anomaly(v *verdicts.Verdict, a *verdicts.Anomaly) *verdicts.Anomaly {
 
 // Operation returns an operation with the name of its key. If it sent or fetched a message, it gets a label that says so.
 func Operation(v *verdicts.Verdict, op verdicts.Witness) verdicts.Witness {
+	_, isMessage := slices.BinarySearch(v.MessageKeys, op.Key) // a report calls this for each of its operations
 	op.Key = Key(v, op.Key)
 	switch {
-	case !HasMessages(v, op.Key):
+	case !isMessage:
 	case op.F == "write":
 		op.Label = "send " + op.Value.Display() + " to " + op.Key
 	case op.F != "read":
