@@ -305,3 +305,19 @@ func TestBrowserFitsTheOperationsOfAProofOnAPhone(t *testing.T) {
 		t.Error("the proof scrolls sideways")
 	}
 }
+
+func TestBrowserFiltersByAClientThatHadSeveralNumbers(t *testing.T) {
+	needs.Declare(t, needs.Browser)
+	in := twoEpisodes(t)
+	in.History.ClientNames = map[int32]string{50: "app", 60: "app"} // which read from n1 and from n3
+	b := open(t, render(t, in, MaxDrawn), browsertest.Desktop)
+	b.Click("#summary button.when")
+	if names := eval[string](b, `[...document.getElementById('client').options].map((o) => o.text).join()`); names != "all clients,51,61,app" {
+		t.Errorf("the clients are %s", names)
+	}
+	b.Choose("#client", "app")
+	b.AwaitAddress("client=app")
+	if b.view(); b.picture().Lanes != "2" {
+		t.Errorf("%s lanes, expected the two nodes that the client read from", b.picture().Lanes)
+	}
+}

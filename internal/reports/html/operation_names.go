@@ -20,8 +20,9 @@ type operationNames struct {
 	// Deeds and Files are indexed by the columns deed and file.
 	Deeds []string `json:"deeds"`
 	Files []string `json:"files"`
-	// Clients has the name of each process, such as "client 3" or "Thread-1".
-	Clients map[int32]string `json:"clients"`
+	// Clients has names such as "client 3" or "Thread-1", and is indexed by the column process. A client of a log has
+	// one entry, although the history gives it a new number after each unknown outcome.
+	Clients []string `json:"clients"`
 	// HasMessages says of each key whether its values are messages, and its versions offsets.
 	HasMessages []bool `json:"hasMessages"`
 }
@@ -37,11 +38,13 @@ type deedKey struct {
 
 // nameOperations adds the columns that say what each operation did, and where it stands in the user's log.
 func (p *picture) nameOperations(c *columns, keys []string) operationNames {
-	names := operationNames{Clients: map[int32]string{}}
+	var names operationNames
 	names.HasMessages = xslices.ConvertAll(keys, func(key string) bool { return naming.HasMessages(p.in.Verdict, key) })
 	deeds := make([]int32, len(p.chosen))
 	files := make([]int32, len(p.chosen))
 	lines := make([]int32, len(p.chosen))
+	clients := make([]int32, len(p.chosen))
+	knownClients := map[string]int32{}
 	knownDeeds := map[deedKey]int32{}
 	knownFiles := map[string]int32{}
 	for n, i := range p.chosen {
@@ -51,11 +54,11 @@ func (p *picture) nameOperations(c *columns, keys []string) operationNames {
 		deeds[n] = intern(knownDeeds, key, &names.Deeds, func() string { return p.deed(i) })
 		files[n] = intern(knownFiles, origin.File, &names.Files, func() string { return fileLabel(origin.File) })
 		lines[n] = int32(origin.Line)
-		if names.Clients[op.Process] == "" {
-			names.Clients[op.Process] = p.h.DescribeClient(op.Process)
-		}
+		client := p.h.DescribeClient(op.Process)
+		clients[n] = intern(knownClients, client, &names.Clients, func() string { return client })
 	}
 	shortenLong(names.Deeds)
+	add(c, "process", clients)
 	add(c, "deed", deeds)
 	add(c, "file", files)
 	add(c, "line", lines)

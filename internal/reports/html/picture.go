@@ -99,7 +99,7 @@ func (p *picture) began() int64 {
 func (p *picture) operations(c *columns) {
 	h, n := p.in.History, len(p.chosen)
 	call, took, lag, version := make([]float64, n), make([]float64, n), make([]float64, n), make([]float64, n)
-	index, process, key := make([]int32, n), make([]int32, n), make([]int32, n)
+	index, key := make([]int32, n), make([]int32, n)
 	result, place, behind, missed := make([]int32, n), make([]int32, n), make([]int32, n), make([]int32, n)
 	node, path := make([]uint16, n), make([]uint16, n)
 	f, outcome, flags := make([]uint8, n), make([]uint8, n), make([]uint8, n)
@@ -115,7 +115,7 @@ func (p *picture) operations(c *columns) {
 		if seen.Lag > 0 {
 			lag[k] /= 1000
 		}
-		index[k], process[k], key[k] = op.Invoked, op.Process, op.Key
+		index[k], key[k] = op.Invoked, op.Key
 		if op.F == histories.Read {
 			result[k] = p.value(op.Result, shownResult(h, op))
 		}
@@ -140,7 +140,6 @@ func (p *picture) operations(c *columns) {
 	add(c, "lag", lag)
 	add(c, "version", version)
 	add(c, "index", index)
-	add(c, "process", process)
 	add(c, "key", key)
 	add(c, "result", result)
 	add(c, "place", place)
