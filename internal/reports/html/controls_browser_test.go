@@ -317,7 +317,8 @@ func TestBrowserFiltersByAClientThatHadSeveralNumbers(t *testing.T) {
 	}
 	b.Choose("#client", "app")
 	b.AwaitAddress("client=app")
-	if b.view(); b.picture().Lanes != "2" {
+	b.view() // which waits for the picture
+	if b.picture().Lanes != "2" {
 		t.Errorf("%s lanes, expected the two nodes that the client read from", b.picture().Lanes)
 	}
 }
