@@ -7,6 +7,8 @@
 // So a [Gate] never cancels a request. The caller stops waiting at its timeout, but the request goes on in the
 // background, and the gate holds back every further request of that kind to that node until the first has ended. A node
 // that answers other requests in the meantime has a [Hang], which a watch reports.
+//
+// A gate with a [Memory] also holds back requests for the sake of other watches on this machine, whether they run or have ended.
 package inflight
 
 import (
@@ -24,7 +26,7 @@ var (
 	ErrHeldBack = errors.New("no further request of its kind is sent until it has ended")
 )
 
-// UnansweredError wraps ErrTimeout or ErrHeldBack, and says at which node that has happened.
+// UnansweredError wraps ErrTimeout, ErrHeldBack or ErrWithheld, and says at which node that has happened.
 type UnansweredError struct {
 	Node string
 	Err  error
@@ -55,6 +57,9 @@ type Request struct {
 	MayOverlap bool
 	// IsForwarded means that the node only passes the request on. A missing response is then no Hang of that node.
 	IsForwarded bool
+	// MayBlock means that the request can occupy one of a few threads, so that a gate with a Memory remembers it. All such
+	// requests must be of one kind, have a Timeout, and not be redirected.
+	MayBlock bool
 }
 
 // Gate has the requests that are in flight to the nodes of one cluster. It may be used concurrently.
@@ -63,6 +68,7 @@ type Gate struct {
 	lifetime context.Context
 	cancel   context.CancelFunc
 	sending  sync.WaitGroup
+	memory   Memory
 
 	mu    sync.Mutex
 	nodes map[string]*node
@@ -79,17 +85,24 @@ type flight struct {
 	isOverdue bool
 	// hungFor is the longest time for which the node has answered other requests since then.
 	hungFor time.Duration
+	// claim is set while the request is in the gate's memory.
+	claim *claim
 }
 
 // New returns a gate that the caller must close.
-func New() *Gate {
+func New() *Gate { return NewWithMemory(Memory{}) }
+
+// NewWithMemory is like New, for a gate that shares its requests with other processes.
+func NewWithMemory(memory Memory) *Gate {
 	lifetime, cancel := context.WithCancel(ForWatch(context.Background()))
-	return &Gate{lifetime: lifetime, cancel: cancel, nodes: map[string]*node{}, changed: make(chan struct{})}
+	return &Gate{lifetime: lifetime, cancel: cancel, memory: memory, nodes: map[string]*node{}, changed: make(chan struct{})}
 }
 
-// Close cancels the requests that are still in flight, and waits until their functions have returned.
+// Close cancels the requests that are still in flight, and waits until their functions have returned. A remembered request
+// first gets some seconds to end by itself.
 func (g *Gate) Close() {
 	g.mu.Lock()
+	g.awaitClaims()
 	g.cancel()
 	g.mu.Unlock()
 	g.sending.Wait()
@@ -105,6 +118,12 @@ func Send[T any](ctx context.Context, g *Gate, r Request, send func(context.Cont
 	f := &flight{Request: r, gate: g}
 	err := g.begin(ctx, f)
 	if err != nil {
+		return none, err
+	}
+	err = g.remember(ctx, f)
+	if err != nil {
+		g.end(f, err)
+		g.sending.Done()
 		return none, err
 	}
 	type result struct {
@@ -194,6 +213,7 @@ func (g *Gate) giveUp(f *flight) (node string) {
 func (g *Gate) end(f *flight, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	g.release(f, err)
 	g.node(f.Node).noteEnd(f, err)
 	g.announceChange()
 }

@@ -15,6 +15,11 @@ type node struct {
 	answeringSince time.Time
 	// unreachableAt is when a request last found the node unreachable.
 	unreachableAt time.Time
+
+	// These are for the gate's memory. identity is empty, and withholding nil, if there is none.
+	identity    string
+	progress    progress
+	withholding *Withholding
 }
 
 // node returns the state of a node. The caller must hold g.mu.
