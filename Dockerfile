@@ -4,5 +4,7 @@ FROM scratch
 ARG TARGETPLATFORM
 COPY $TARGETPLATFORM/stalemate /bin/stalemate
 LABEL org.opencontainers.image.source=https://github.com/stalemate-io/stalemate
+# "watch kafka --once" needs a volume here, to tell the next container which request a broker has left unanswered.
+ENV STALEMATE_STATE=/state
 WORKDIR /work
 ENTRYPOINT ["/bin/stalemate"]

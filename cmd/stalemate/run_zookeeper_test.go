@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"log"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -20,6 +21,7 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/runcmd"
 	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/machine/inflight"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems/zookeeper"
 	"github.com/stalemate-io/stalemate/internal/testing/browsertest"
@@ -43,7 +45,15 @@ func TestMain(m *testing.M) {
 	// Thousands of small commands run in this process. On its small heap, collecting their garbage would take half
 	// of the time. Unlike GOGC, this untouched memory does not affect the programs that tests start.
 	ballast := make([]byte, 48<<20)
+	state, err := os.MkdirTemp("", "stalemate-state")
+	if err == nil {
+		err = os.Setenv(inflight.FolderVariable, state)
+	}
+	if err != nil {
+		log.Fatal(err)
+	}
 	code := m.Run()
+	_ = os.RemoveAll(state)
 	runtime.KeepAlive(ballast)
 	browsertest.Stop()
 	if builtIn != "" {

@@ -76,6 +76,7 @@ func TestWatchesThatAreRefused(t *testing.T) {
 		{"a controller without a port", []string{"--addr=127.0.0.1:1", "--controllers=localhost"}, exitUsage, "expected host:port"},
 		{"a login for ZooKeeper without it", []string{"--addr=127.0.0.1:1", "--user=alice"}, exitUsage, "--zookeeper"},
 		{"only leaders, but a store", []string{"--addr=127.0.0.1:1", "--zookeeper=127.0.0.1:1", "--all-metadata=false"}, exitUsage, "leave out --all-metadata=false"},
+		{"an unknown allowance", []string{"--addr=127.0.0.1:1", "--allow=stale"}, exitUsage, "expected unchecked-zookeeper or unchecked-controller"},
 		{"no rate", []string{"--addr=127.0.0.1:1", "--zookeeper=127.0.0.1:1", "--compare-rate=0"}, exitUsage, "at least 1"},
 		{"nobody there for some time", []string{"--addr=127.0.0.1:1", "--time=1h"}, exitFailed, "no broker answers: 127.0.0.1:1: "},
 		{"nobody there", []string{"--addr=127.0.0.1:1", "--once"}, exitFailed, "no broker answers: 127.0.0.1:1: "},

@@ -75,11 +75,14 @@ spec:
           volumeMounts:
             - {name: config, mountPath: /etc/stalemate, readOnly: true}
             - {name: evidence, mountPath: /evidence}
+            - {name: state, mountPath: /state}
       volumes:
         - name: config
           secret: {secretName: stalemate-watch, defaultMode: 0440}
         - name: evidence # use a PersistentVolumeClaim to keep it longer than the pod
           emptyDir: {sizeLimit: 1Gi}
+        - name: state # the requests that a broker has left unanswered, which a restarted container must not repeat
+          emptyDir: {sizeLimit: 16Mi}
 ---
 apiVersion: v1
 kind: Service

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/stalemate-io/stalemate/internal/machine/inflight"
 )
 
 // A FIFO stands in for a hung disk. Broker 2 waits for it with the lock of a partition, and has only two request handlers.
@@ -26,4 +28,21 @@ func TestBrokenByAHungDisk(t *testing.T) {
 	r.expectText(t, "FAIL: broker 2 hangs: it has left a request for ListOffsets unanswered")
 	r.expectNoSafeRemedy(t)
 	c.produce(sick, "calm", kgo.AllISRAcks(), 1)
+
+	// A second blocked handler would be the last.
+	for _, later := range watchLikeCron(t, c.viaBroker1(shortDelay)...) {
+		later.expectText(t, "broker 2 got no request that could block a thread, because an earlier watch got no answer to a request for ListOffsets")
+	}
+	watchOnce(t, undecided, c.viaBroker1("--all-metadata=false", "--topics=^calm$")...)
+	t.Run("without a folder", func(t *testing.T) {
+		t.Setenv(inflight.FolderVariable, filepath.Join(t.TempDir(), "missing"))
+		watchOnce(t, undecided, c.viaBroker1("--topics=^calm$")...).expectText(t, "has no place to remember")
+	})
+	c.produce(sick, "calm", kgo.AllISRAcks(), 1)
+
+	c.kill(sick.node)
+	c.must("remove the FIFO", os.RemoveAll(folder))
+	c.startBroker(sick.id)
+	c.awaitFullISRs()
+	expectCleanPass(t, c.viaBroker1()...)
 }

@@ -102,8 +102,7 @@ func TestBrokenByARestoredZooKeeperThatRefusesTheBrokers(t *testing.T) {
 	c.saveData(c.zooKeeperServer, "new")
 
 	c.kill(c.zooKeeperServer)
-	r := watchOnce(t, fail, c.viaBroker1(shortDelay)...)
-	r.expectCauses(t, fmt.Sprintf("there is no working controller: broker %d gets no answer from ZooKeeper", controller.id))
+	watchOnce(t, undecided, c.viaBroker1(shortDelay)...).expectText(t, "UNDECIDED: ZooKeeper does not answer from here")
 
 	c.restoreZooKeeper("old")
 	c.await("the end of the controller's session", func(context.Context) error {
@@ -113,7 +112,7 @@ func TestBrokenByARestoredZooKeeperThatRefusesTheBrokers(t *testing.T) {
 		}
 		return err
 	})
-	r = watchOnce(t, fail, c.viaBroker1(shortDelay)...)
+	r := watchOnce(t, fail, c.viaBroker1(shortDelay)...)
 	r.expectCauses(t, fmt.Sprintf("there is no working controller: broker %d has lost its session with ZooKeeper", controller.id))
 	r.expectNoSafeRemedy(t)
 	c.produce(controller, "calm", kgo.AllISRAcks(), 1)

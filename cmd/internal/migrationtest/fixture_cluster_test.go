@@ -9,6 +9,7 @@ import (
 	"github.com/go-zookeeper/zk"
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/stalemate-io/stalemate/internal/machine/inflight"
 	"github.com/stalemate-io/stalemate/internal/places/local"
 	"github.com/stalemate-io/stalemate/internal/systems/kafka"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
@@ -111,6 +112,7 @@ func (c *cluster) startAllBrokers() {
 func skipUnlessAskedFor(t *testing.T) {
 	t.Helper()
 	needs.Declare(t, needs.Kafka)
+	t.Setenv(inflight.FolderVariable, t.TempDir())
 }
 
 // createNodes gives every node its folder and its ports, without starting it.

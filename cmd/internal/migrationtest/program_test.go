@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -84,6 +85,27 @@ func watchOnce(t *testing.T, wantCode int, flags ...string) result {
 	}
 	r.printed += string(text)
 	return r
+}
+
+// watchLikeCron starts twenty watches with --once, which overlap, and fails the test unless each fails or is undecided.
+func watchLikeCron(t *testing.T, flags ...string) []result {
+	t.Helper()
+	results := make([]result, 20)
+	var watches sync.WaitGroup
+	for i := range results {
+		command := watchCommand(t, slices.Concat(flags, []string{"--once"})...)
+		watches.Go(func() {
+			printed, err := command.CombinedOutput()
+			results[i] = result{printed: string(printed), exitCode: command.ProcessState.ExitCode()}
+			if results[i].exitCode != fail && results[i].exitCode != undecided {
+				t.Errorf("watch %d has ended with %v:\n%s", i+1, err, printed)
+			}
+		})
+		time.Sleep(time.Second)
+	}
+	watches.Wait()
+	t.Logf("the last of the watches printed:\n%s", results[len(results)-1].printed)
+	return results
 }
 
 func (r result) expectText(t *testing.T, texts ...string) {

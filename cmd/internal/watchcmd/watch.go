@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -62,6 +63,10 @@ It only reads, and needs permission to describe topics. --controllers also needs
 ClusterAction on the cluster, and the result names what else is missing. It
 supports Kafka 2.1 to 4.x.
 
+Watches remember a request that a broker has left unanswered, and do not repeat
+it. For that they need the folder ~/.local/state/stalemate, or the one that
+STALEMATE_STATE names.
+
 ` + watchEnds + cli.ExitCodesHelp(map[int]string{
 			cli.ExitHolds:     "the copies agree; with --time, one may have been behind for less than --page-after",
 			cli.ExitViolated:  "the copies disagree, a broker acts against them or hangs, there is not exactly one working controller, or the next step of a migration is unsafe",
@@ -98,7 +103,8 @@ supports Kafka 2.1 to 4.x.
 }
 
 func (f *watchFlags) watch(c *cobra.Command) error {
-	f.options.Gate = inflight.New()
+	// A watch that ends by itself is likely to be repeated, so it must be able to tell the next one what has hung.
+	f.options.Gate = inflight.NewWithMemory(inflight.Memory{Folder: sync.OnceValues(inflight.UserFolder), IsRequired: f.ends()})
 	comparison, err := f.check(c)
 	if err != nil {
 		return cli.ExitWith(cli.ExitUsage, err)

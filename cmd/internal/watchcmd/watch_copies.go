@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
 	"github.com/stalemate-io/stalemate/internal/machine/background"
+	"github.com/stalemate-io/stalemate/internal/machine/inflight"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/systems/kafka"
@@ -30,8 +31,9 @@ type copyWatch struct {
 	stop         func() // nil until the first round
 }
 
-func newCopyWatch(o kafkacompare.Options, brokers *kafka.Watcher) *copyWatch {
+func newCopyWatch(o kafkacompare.Options, brokers *kafka.Watcher, gate *inflight.Gate) *copyWatch {
 	o.ClusterID = brokers.Cluster
+	o.IdentifyBroker = func(id int32, address string) { kafka.IdentifyBroker(gate, o.ClusterID, id, address) }
 	return &copyWatch{comparison: kafkacompare.NewWatch(o), brokers: brokers, hasOtherCopy: o.ConnectZooKeeper != nil || o.Controllers != nil}
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
 	"github.com/stalemate-io/stalemate/internal/machine/inflight"
 	"github.com/stalemate-io/stalemate/internal/systems"
@@ -35,6 +36,7 @@ type copyFlags struct {
 	znodeRate        float64
 	controllers      []string
 	controllerConfig string
+	allow            []string
 	// isPasswordRefused is set once ZooKeeper has refused the password, and has let the watch in without it.
 	isPasswordRefused atomic.Bool
 }
@@ -46,7 +48,10 @@ func (f *copyFlags) bind(c *cobra.Command) {
 	fs.StringSliceVar(&f.controllers, "controllers", nil, "also compare with the metadata log of the KRaft controllers at these `addresses`, host:port,…")
 	fs.Float64Var(&f.znodeRate, "compare-rate", kafkacompare.DefaultZnodeRate, "maximum number of requests per second to ZooKeeper")
 	fs.StringVar(&f.controllerConfig, "controller-config", "", "`file` with the client's settings for the controllers' listener (default: the settings for the brokers)")
-	cli.SetFlagGroup(fs, cli.GroupWatch, "all-metadata", "zookeeper", "controllers", "compare-rate")
+	fs.StringSliceVar(&f.allow, cli.AllowFlag, nil, "`checks` without which the watch may pass: unchecked-zookeeper if it cannot read the brokers' "+
+		"zookeeper.connect, as behind a firewall, and unchecked-controller if the login may not check the controller")
+	_ = c.RegisterFlagCompletionFunc(cli.AllowFlag, cobra.FixedCompletions(allowanceNames(), cobra.ShellCompDirectiveNoFileComp))
+	cli.SetFlagGroup(fs, cli.GroupWatch, "all-metadata", "zookeeper", "controllers", "compare-rate", cli.AllowFlag)
 	cli.SetFlagGroup(fs, systems.GroupConnection, "controller-config")
 	cli.ListFirstInGroup(fs, "zookeeper", "controllers", "all-metadata")
 	// --compare-rate is refused without --zookeeper, and --controller-config without --controllers.
@@ -75,12 +80,13 @@ func (f *copyFlags) options(c *cobra.Command, brokers kafka.WatchOptions, hasCli
 	if !f.allMetadata && (hasZooKeeper || hasControllers) {
 		return nil, errors.New("--zookeeper and --controllers compare all metadata; leave out --all-metadata=false")
 	}
-	if !f.allMetadata {
-		return nil, nil
+	allow, err := parseAllowances(f.allow)
+	if err != nil || !f.allMetadata {
+		return nil, err
 	}
 	o := &kafkacompare.Options{
 		Topics: brokers.Topics, Interval: brokers.Interval, MaxDelay: brokers.PageAfter, ZnodeRate: f.znodeRate, NamedAddresses: brokers.Bootstrap,
-		HasClientSettings: hasClientSettings,
+		HasClientSettings: hasClientSettings, Allow: allow,
 		ConnectBroker: func(address string) kafkacompare.Connection {
 			return kafka.NewReadConnection(brokers.Gate, address, brokers.Access, metadataRequestTimeout)
 		},
@@ -90,7 +96,6 @@ func (f *copyFlags) options(c *cobra.Command, brokers kafka.WatchOptions, hasCli
 			})
 		},
 	}
-	var err error
 	if hasZooKeeper {
 		err = f.addZooKeeper(o, brokers.Gate)
 	}
@@ -98,6 +103,20 @@ func (f *copyFlags) options(c *cobra.Command, brokers kafka.WatchOptions, hasCli
 		err = f.addControllers(o, brokers.Gate, brokers.Access)
 	}
 	return o, err
+}
+
+func allowanceNames() []string {
+	return xslices.ConvertAll(kafkacompare.Allowances(), func(a kafkacompare.Allowance) string { return string(a) })
+}
+
+func parseAllowances(names []string) (allow []kafkacompare.Allowance, err error) {
+	for _, name := range names {
+		if !slices.Contains(allowanceNames(), name) {
+			return nil, fmt.Errorf("--allow %q: expected %s", name, systems.Either(allowanceNames()))
+		}
+		allow = append(allow, kafkacompare.Allowance(name))
+	}
+	return allow, nil
 }
 
 // parseAddresses trims the addresses that were given to a flag. It returns an error unless there is
@@ -157,10 +176,13 @@ func (f *copyFlags) addZooKeeper(o *kafkacompare.Options, gate *inflight.Gate) (
 
 func (f *copyFlags) inspectZooKeeper(ctx context.Context, gate *inflight.Gate) (*zookeeper.Inspector, error) {
 	inspector, err := f.zooKeeper.Inspect(ctx, gate)
-	if err == nil {
+	switch {
+	case err == nil:
 		f.isPasswordRefused.Store(inspector.RefusesPassword())
-	} else if ctx.Err() != nil { // a port for TLS waits for a handshake, and never answers
-		err = fmt.Errorf("%w; if that port requires TLS, set --tls-ca or --tls", err)
+	case errors.Is(err, zookeeper.ErrUnreachable):
+		err = fmt.Errorf("it does not answer from here (%w)", err)
+	case ctx.Err() != nil: // a port for TLS waits for a handshake, and never answers
+		err = fmt.Errorf("it does not answer from here (%w); if that port requires TLS, set --tls-ca or --tls", err)
 	}
 	return inspector, err
 }

@@ -39,6 +39,8 @@ type kafkaWatcher struct {
 	story  watch.Story
 	rounds int
 	last   *watch.State
+	// withheld is as of the last round.
+	withheld withheldRequests
 }
 
 func newKafkaWatcher(f *watchFlags, comparison *kafkacompare.Options) *kafkaWatcher {
@@ -66,7 +68,7 @@ func (w *kafkaWatcher) connect(ctx context.Context, retry func(error) bool) (err
 		return err
 	}
 	if w.comparison != nil {
-		w.copies = newCopyWatch(*w.comparison, w.brokers)
+		w.copies = newCopyWatch(*w.comparison, w.brokers, options.Gate)
 	}
 	w.evidence = experiment.NewKafkaEvidence(w.flags.store, w.brokers, options.PageAfter)
 	return nil
@@ -121,6 +123,8 @@ func (w *kafkaWatcher) step(ctx context.Context, s *watch.State) step {
 	}
 	w.hangs.update()
 	w.hangs.delay(&now)
+	w.withheld = describeWithholdings(w.flags.options.Gate.Withholdings(), w.brokers.BrokerAt)
+	w.withheld.delay(&now)
 	// Nobody would see the status, which takes time and memory if a large cluster has many differences.
 	if w.flags.once && w.flags.listen == "" {
 		return now

@@ -25,7 +25,7 @@ type verdictParts struct {
 
 // verdict returns the result of a watch that has ended.
 func (w *kafkaWatcher) verdict() watchVerdict {
-	parts := verdictParts{hangs: w.hangs.sinceStart(), mayHang: w.hangs.suspected}
+	parts := verdictParts{hangs: w.hangs.sinceStart(), mayHang: slices.Concat(w.hangs.suspected, w.withheld.sentences)}
 	if w.flags.once {
 		parts.findings = w.last.Findings
 		_, parts.doubts = w.last.Verdict()
@@ -43,7 +43,7 @@ func (w *kafkaWatcher) verdict() watchVerdict {
 // observe returns the verdict after a round. What --once would still wait for is only pending in it.
 func (w *kafkaWatcher) observe(compared *kafkacompare.Present, current step) observation {
 	confirmed := w.story.Confirmed()
-	v := w.judge(verdictParts{findings: confirmed, doubts: w.last.Doubts(), compared: compared.Verdict, hangs: w.hangs.present()})
+	v := w.judge(verdictParts{findings: confirmed, doubts: w.last.Doubts(), compared: compared.Verdict, hangs: w.hangs.present(), mayHang: w.withheld.lasting()})
 	o := observation{at: time.Now(), cluster: w.brokers.Cluster, verdict: v, obstacles: findObstacles(w.last, compared, v)}
 	o.causes = v.details.Causes
 	o.unresolved = slices.Concat(compared.Unresolved, xslices.ConvertAll(w.story.Unresolved(), symptomOf))

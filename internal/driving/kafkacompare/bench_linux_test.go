@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/stalemate-io/stalemate/internal/machine/inflight"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 	"github.com/stalemate-io/stalemate/internal/systems/zookeeper"
@@ -49,6 +50,7 @@ func BenchmarkWatchOnce(b *testing.B) {
 func measureWatch(b *testing.B, broker *fakeBroker, partitions int, flag string) {
 	address := fmt.Sprintf("--addr=%s:%d", broker.brokers[0].Host, broker.brokers[0].Port)
 	const allBehaviour = "what the brokers do: topic ids on disk, acting leaders, replicas on disk, "
+	b.Setenv(inflight.FolderVariable, b.TempDir())
 	for b.Loop() {
 		command := exec.CommandContext(b.Context(), "../../../bin/stalemate", "watch", "kafka", "--once", address, flag)
 		printed, err := command.CombinedOutput()

@@ -194,6 +194,9 @@ func (r *brokerReader) readBroker(ctx context.Context, answers *brokerAnswers, i
 	if r.denials[id] == nil {
 		r.denials[id] = map[kafkameta.Subject]kafkameta.Reason{}
 	}
+	if r.options.IdentifyBroker != nil {
+		r.options.IdentifyBroker(id, address)
+	}
 	r.traits[id] = cmp.Or(r.traits[id], &brokerTraits{})
 	broker := &brokerSession{Connection: r.connect(address), id: id, address: address, offline: partitionSet{}, denials: r.denials[id], traits: r.traits[id]}
 	broker.hidden = hiddenBrokers{topics: map[int32]string{}, led: partitionSet{}}

@@ -21,9 +21,9 @@ import (
 // only reads: ListPartitionReassignments waits in the controller's queue of events, and only the active controller answers it.
 
 const (
-	// probeName is the topic and the user that the requests are about. Neither needs to exist.
+	// probeName is the topic that the request is about. It need not exist.
 	probeName = coordinatorKeyPrefix + "probe"
-	// fieldController stands for both requests in the denials of a broker.
+	// fieldController stands for the request in the denials of a broker.
 	fieldController = "controller"
 )
 
@@ -32,9 +32,24 @@ type controllerProbe struct {
 	// hazard is set if the cluster lacks one working controller, and description otherwise.
 	hazard      *suspicion
 	description string
-	// note names what the login or this Kafka has kept from being checked. err is any other reason for that.
-	note string
-	err  error
+	// omissions are the checks that the user can make possible, and note names one that this Kafka does not offer. err is any
+	// other reason why a check was not made.
+	omissions []omission
+	note      string
+	err       error
+}
+
+func (p controllerProbe) without(omitted omission) controllerProbe {
+	p.omissions = append(p.omissions, omitted)
+	return p
+}
+
+func (p controllerProbe) omits(allowance Allowance) bool {
+	return slices.ContainsFunc(p.omissions, func(o omission) bool { return o.allowance == allowance })
+}
+
+func omitDeniedCheck(check string) omission {
+	return omission{allowance: UncheckedController, check: check, reason: lacksDescribeOnCluster.Text, advice: "grant that ACL"}
 }
 
 // probeController needs the quorum of the pass. previousOffset is the highest offset that a broker had in the previous pass.
@@ -56,7 +71,8 @@ func (r *passData) probeController(ctx context.Context, o Options, zooKeeper *zo
 		probe, witness = r.probeNamedControllers(ctx, o, brokers)
 	}
 	// The comparison with ZooKeeper shows the controller's session too.
-	if probe.description == "" || probe.note != "" || o.ConnectZooKeeper != nil {
+	needsOwnRead := o.ConnectZooKeeper == nil && o.ConnectWithoutLogin != nil
+	if probe.description == "" || !needsOwnRead {
 		return probe
 	}
 	return zooKeeper.check(ctx, o, witness, probe)
@@ -69,6 +85,13 @@ func (b *brokerSession) obeysZooKeeperController() bool {
 
 // probeKRaftController tells an idle log from a controller that hangs. Raft has its own thread, which describes the quorum even then.
 func (r *passData) probeKRaftController(ctx context.Context, previousOffset int64) controllerProbe {
+	// A working controller appends a record twice a second, and every login sees the brokers apply those.
+	haveAdvanced := previousOffset > 0 && r.brokers.highestOffset() > previousOffset
+	if errors.Is(r.quorumErr, errQuorumDenied) && !haveAdvanced {
+		omitted := omitDeniedCheck("whether the controller works")
+		omitted.isTemporary = true
+		return controllerProbe{}.without(omitted)
+	}
 	if r.quorum == nil || previousOffset == 0 || r.brokers.highestOffset() != previousOffset {
 		return controllerProbe{}
 	}
@@ -94,7 +117,7 @@ func (r *passData) probeDuringMigration(ctx context.Context, migrating *brokerSe
 	err := errNotActive
 	for _, broker := range r.brokers.sessions {
 		if broker.id == migrating.controller {
-			err = broker.probe(ctx, listReassignments)
+			err = broker.probe(ctx)
 		}
 	}
 	if reachedNoController(err) {
@@ -109,7 +132,7 @@ func (r *passData) probeNamedControllers(ctx context.Context, o Options, brokers
 		return slices.ContainsFunc(brokers, func(b *brokerSession) bool { return b.controller == id })
 	}
 	named := xslices.Filter(brokers, func(b *brokerSession) bool { return isNamed(b.id) })
-	errs := background.Map(named, func(b *brokerSession) error { return b.probe(ctx, listReassignments) })
+	errs := background.Map(named, func(b *brokerSession) error { return b.probe(ctx) })
 	var acting []*brokerSession
 	var actingErr error
 	for i, broker := range named {
@@ -171,7 +194,7 @@ func (p controllerProbe) withError(check string, err error) controllerProbe {
 	switch {
 	case err == nil, p.hazard != nil:
 	case isDenial(err):
-		p.note = check + ", because " + lacksDescribeOnCluster.Text
+		return p.without(omitDeniedCheck(check))
 	case isAnyOf(err, errUnsupported, kerr.UnsupportedVersion, kerr.InvalidRequest, kerr.PolicyViolation):
 		p.note = check + ", because this Kafka cannot tell"
 	default:
@@ -200,15 +223,12 @@ func namesOfBrokers(brokers []*brokerSession) []string {
 	return xslices.ConvertAll(brokers, func(b *brokerSession) string { return b.held.Name })
 }
 
-// probeRequest is listReassignments or readUserFromZooKeeper.
-type probeRequest func(context.Context, Connection, *kmsg.ApiVersionsResponse) error
-
-// probe sends a request, unless the broker has lately denied one. Both need the ACL Describe on the cluster.
-func (b *brokerSession) probe(ctx context.Context, send probeRequest) error {
+// probe lists the reassignments, unless the broker has lately denied that. It needs the ACL Describe on the cluster.
+func (b *brokerSession) probe(ctx context.Context) error {
 	if b.wasDenied(fieldController, "") {
 		return kerr.ClusterAuthorizationFailed
 	}
-	err := send(ctx, b, b.supported)
+	err := listReassignments(ctx, b, b.supported)
 	if isDenial(err) {
 		b.denials[kafkameta.Subject{Field: fieldController}] = lacksDescribeOnCluster
 	}
@@ -218,7 +238,7 @@ func (b *brokerSession) probe(ctx context.Context, send probeRequest) error {
 // listReassignmentsThrough asks several brokers at once, because one of them may be cut off.
 func listReassignmentsThrough(ctx context.Context, brokers []*brokerSession) error {
 	brokers = brokers[:min(len(brokers), maxBrokersAskedForQuorum)]
-	errs := background.Map(brokers, func(b *brokerSession) error { return b.probe(ctx, listReassignments) })
+	errs := background.Map(brokers, func(b *brokerSession) error { return b.probe(ctx) })
 	if slices.Contains(errs, nil) {
 		return nil
 	}
@@ -237,17 +257,12 @@ func listReassignments(ctx context.Context, node Connection, supported *kmsg.Api
 	defer cancel()
 	response, err := request.RequestWith(ctx, node)
 	switch {
+	case err != nil && (ctx.Err() != nil || inflight.IsUnanswered(err)):
+		return errors.Join(errNoAnswerInTime, err)
 	case err != nil:
-		return explainProbeError(ctx, err)
+		return err
 	case response.ErrorCode == kerr.NotController.Code, response.ErrorCode == kerr.RequestTimedOut.Code:
 		return errNotActive
 	}
 	return kerr.ErrorForCode(response.ErrorCode)
-}
-
-func explainProbeError(ctx context.Context, err error) error {
-	if ctx.Err() != nil || inflight.IsUnanswered(err) {
-		return errors.Join(errNoAnswerInTime, err)
-	}
-	return err
 }

@@ -60,13 +60,13 @@ func TestTheBrokersAloneShowWhetherTheirControllerWorks(t *testing.T) {
 		{"each names the other", name(2, 1), none + "the brokers name broker 1, which does not act"},
 		{"it has resigned", func(c *fakeCluster) { c.b1().hasResigned = true }, none + "the brokers name broker 1, which does not act"},
 		{"it is blocked", func(c *fakeCluster) { c.b1().probeErr = errHeldBack }, none + "broker 1 has that role, but serves no request"},
-		{"it has lost ZooKeeper", func(c *fakeCluster) { c.b1().hasLostZooKeeper = true }, none + "broker 1 gets no answer from ZooKeeper"},
 		{"two act", name(1, 2), "FAIL: there is more than one active controller: broker 1 and broker 2 claim"},
 		{"one names another", name(1, 9), "FAIL: the brokers name different controllers: broker 1 has that role, but broker 2 names broker 9"},
 		{"it does not answer us", func(c *fakeCluster) { c.b1().isDown = true }, "UNDECIDED: the metadata of broker 1"},
-		{"no permission", func(c *fakeCluster) {
+		{"no permission", func(c *fakeCluster) { c.b1().mayNotDescribeCluster = true }, "UNDECIDED: this user lacks the ACL Describe on the cluster"},
+		{"no permission, which is accepted", func(c *fakeCluster) {
 			c.b1().mayNotDescribeCluster = true
-			c.b1().hasLostZooKeeper = true
+			c.allow = []Allowance{UncheckedController}
 		}, passWithout + "whether the controller works, because this user lacks the ACL Describe on the cluster"},
 		{"the names need no permission", func(c *fakeCluster) {
 			name(1, 2)(c)
@@ -94,10 +94,9 @@ func TestTheBrokersAloneShowWhetherTheirControllerWorks(t *testing.T) {
 	}
 }
 
-func TestNoBrokerWaitsForAZooKeeperThatTheWatchReadsItself(t *testing.T) {
+func TestAWatchThatComparesZooKeeperStillProbesTheController(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newFakeCluster(t)
-		c.b1().hasLostZooKeeper = true
 		c.expectOutcome(c.watchBriefly(nil), "PASS: ")
 		c.b1().probeErr = errHeldBack
 		expectNodes(t, c.watchBriefly(nil), "broker 1")
@@ -152,6 +151,19 @@ func TestControllersThatTheQuorumDoesNotExplain(t *testing.T) {
 			// The leader remembers an observer for five minutes.
 			aMinuteAgo := func() time.Time { return time.Now().Add(-time.Minute) }
 			c.expectOutcome(c.watchFor(0, observe(c, aMinuteAgo)), "UNDECIDED: the quorum has no spare voter")
+		})
+	}
+}
+
+func TestALoginThatMayNotCheckKRaftsControllerNeedsBrokersThatAdvance(t *testing.T) {
+	for isStopped, want := range map[bool]string{false: "PASS: ", true: "UNDECIDED: this user lacks the ACL Describe on the cluster"} {
+		inBubble(t, fmt.Sprint("stopped: ", isStopped), func(t *testing.T) {
+			const hasControllers = false
+			c := newFakeKRaft(t, hasControllers)
+			c.controller.mayNotDescribe = true
+			c.isStopped = isStopped
+			c.endsWhenReady = true
+			c.expectOutcome(c.watchFor(20, c.tick), want)
 		})
 	}
 }

@@ -11,6 +11,7 @@
 //   - brokers.go asks the brokers for their metadata, and broker_settings.go and coordinators.go for the rest of what they know.
 //   - replicas.go and roles.go ask what they do, identity.go finds out who answers, and registrations.go finds the fenced ones.
 //   - controller_probe.go asks whether the controller works, and zookeeper_probe.go whether it reaches ZooKeeper.
+//     allowances.go says what the user may accept if that cannot be checked.
 //   - listeners.go finds a broker that lacks a listener.
 //   - reading.go puts these together, and members.go finds out which store each broker follows. phase.go decides which store
 //     governs, wrong_store.go finds the brokers that follow another one, and pass.go compares the copies if there are none.

@@ -44,8 +44,10 @@ type fakeBroker struct {
 	// listsNoLogs makes it list a folder without logs, as Redpanda does for a user without the permission.
 	listsNoLogs bool
 	// These are about a broker with ZooKeeper that names itself as the controller. probeErr is the error of each request to its queue.
-	hasResigned, hasLostZooKeeper bool
-	probeErr                      error
+	hasResigned bool
+	probeErr    error
+	// withheld are the requests that the gate does not send, for the sake of another watch.
+	withheld []kmsg.Key
 	// isMigrating gives it the migration flag, with which it passes requests on to quorum.
 	isMigrating bool
 	// mayNotDescribeCluster refuses the requests that probe the controller.
@@ -63,7 +65,7 @@ func (b *fakeBroker) Versions(context.Context) (*kmsg.ApiVersionsResponse, error
 		maps.Copy(versions, map[kmsg.Key]int16{kmsg.DescribeLogDirs: 4, kmsg.ListOffsets: 7, kmsg.Fetch: 13})
 		maps.Copy(versions, map[kmsg.Key]int16{kmsg.DescribeConfigs: 4, kmsg.DescribeACLs: 3, kmsg.DescribeClientQuotas: 1, kmsg.FindCoordinator: 4})
 		maps.Copy(versions, map[kmsg.Key]int16{kmsg.DescribeGroups: 5, kmsg.DescribeTransactions: 0})
-		maps.Copy(versions, map[kmsg.Key]int16{kmsg.ListPartitionReassignments: 0, kmsg.DescribeUserSCRAMCredentials: 0})
+		maps.Copy(versions, map[kmsg.Key]int16{kmsg.ListPartitionReassignments: 0})
 	}
 	if b.registered != nil {
 		versions[kmsg.DescribeCluster] = 2
@@ -83,6 +85,9 @@ func (b *fakeBroker) Versions(context.Context) (*kmsg.ApiVersionsResponse, error
 }
 
 func (b *fakeBroker) Request(ctx context.Context, request kmsg.Request) (kmsg.Response, error) {
+	if slices.Contains(b.withheld, kmsg.Key(request.Key())) {
+		return nil, inflight.UnansweredError{Err: inflight.ErrWithheld}
+	}
 	switch asked := request.(type) {
 	case *kmsg.MetadataRequest:
 		return b.metadata(asked), nil
@@ -102,12 +107,6 @@ func (b *fakeBroker) Request(ctx context.Context, request kmsg.Request) (kmsg.Re
 		return nil, ctx.Err()
 	case *kmsg.ListPartitionReassignmentsRequest:
 		return b.listReassignments()
-	case *kmsg.DescribeUserSCRAMCredentialsRequest:
-		if b.hasLostZooKeeper {
-			return nil, errHeldBack
-		}
-		unknown := kmsg.DescribeUserSCRAMCredentialsResponseResult{ErrorCode: kerr.ResourceNotFound.Code}
-		return &kmsg.DescribeUserSCRAMCredentialsResponse{Results: []kmsg.DescribeUserSCRAMCredentialsResponseResult{unknown}}, nil
 	}
 	return b.answerAboutSettings(request)
 }

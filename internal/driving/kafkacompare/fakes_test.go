@@ -198,6 +198,7 @@ type fakeCluster struct {
 	roster Roster
 	// configure, if it is not nil, changes the options.
 	configure func(*Options)
+	allow     []Allowance
 	// endsWhenReady lets watchFor end as --once would.
 	endsWhenReady bool
 	watch         *Watch
@@ -231,7 +232,7 @@ func newFakeCluster(t *testing.T) *fakeCluster {
 
 func (c *fakeCluster) options() Options {
 	o := Options{
-		ClusterID: testClusterID, ZnodeRate: 5000, Interval: time.Second, MaxDelay: 45 * time.Second,
+		ClusterID: testClusterID, ZnodeRate: 5000, Interval: time.Second, MaxDelay: 45 * time.Second, Allow: c.allow,
 		ConnectBroker:    func(address string) Connection { return cmp.Or(c.brokers[address], &fakeBroker{isDown: true}) },
 		ConnectZooKeeper: func(context.Context) (Session, error) { return c.zooKeeper, nil },
 	}

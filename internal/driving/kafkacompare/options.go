@@ -22,6 +22,8 @@ type Options struct {
 	// ClusterID is what the brokers call their cluster. ZooKeeper and the controllers must belong to the same one.
 	ClusterID     string
 	ConnectBroker func(address string) Connection
+	// IdentifyBroker, unless it is nil, is told which broker is about to be asked at an address.
+	IdentifyBroker func(id int32, address string)
 	// NamedAddresses are those at which the user has said that brokers are.
 	NamedAddresses []string
 	// HasClientSettings means that the brokers may need TLS or a login.
@@ -33,7 +35,10 @@ type Options struct {
 	ConnectZooKeeper func(context.Context) (Session, error)
 	Chroot           string
 	// ConnectWithoutLogin, unless it is nil, returns a function like ConnectZooKeeper for the value of a broker's zookeeper.connect.
+	// If both are nil, the controller's session with ZooKeeper is not checked.
 	ConnectWithoutLogin func(zooKeeperConnect string) func(context.Context) (Session, error)
+	// Allow has the checks that need not be made for a pass.
+	Allow []Allowance
 	// ZnodeRate is the maximum number of requests to ZooKeeper per second.
 	ZnodeRate float64
 

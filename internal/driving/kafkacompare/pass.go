@@ -190,9 +190,10 @@ func (c *comparer) examine(ctx context.Context, r *passData) *passStatus {
 	addReplicas(stuck, Observer, result.Observers)
 	s.stuck = c.stuckWatcher.next(stuck, r)
 	s.isFull = r.scope.isFull
-	s.unchecked = r.findUncheckedControllers()
+	s.unchecked = r.findUncheckedControllers(c.options)
 	s.areVotersDenied = errors.Is(r.quorumErr, errQuorumDenied) && r.log == nil
-	s.needsRetry = r.hasUnexplainedQuorumError() || r.probe.err != nil || r.isQuorumBehindBrokers()
+	mayProbeAgain := r.probe.err != nil || s.unchecked.hasTemporaryOmission
+	s.needsRetry = r.hasUnexplainedQuorumError() || mayProbeAgain || r.isQuorumBehindBrokers()
 	s.controller = r.describeController()
 	s.hasQuorum = r.quorum != nil
 	if s.hasQuorum && r.log != nil {

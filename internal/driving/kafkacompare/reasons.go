@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/stalemate-io/stalemate/internal/machine/inflight"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 )
 
@@ -58,6 +59,8 @@ func reasonFor(field kafkameta.Field, err error) kafkameta.Reason {
 		return permission
 	case errors.Is(err, kerr.KafkaStorageError):
 		return kafkameta.Reason{Text: "a log folder is offline", Weight: kafkameta.LeavesUndecided}
+	case errors.Is(err, inflight.ErrWithheld):
+		return kafkameta.Reason{Text: inflight.ErrWithheld.Error(), IsTemporary: true, WasNotAsked: true}
 	case errors.Is(err, errThrottled):
 		return kafkameta.Reason{Text: err.Error(), Weight: kafkameta.LeavesUndecided}
 	case errors.Is(err, errOtherCoordinator):

@@ -139,9 +139,13 @@ func describeStuck(way stuckThing, items []StuckItem) string {
 }
 
 // uncheckedControllers are the checks of the controllers that a pass could not make. Only gaps leave a watch undecided.
-type uncheckedControllers struct{ gaps, notes []string }
+type uncheckedControllers struct {
+	gaps, notes []string
+	// hasTemporaryOmission means that another pass may close one of the gaps.
+	hasTemporaryOmission bool
+}
 
-func (r *passData) findUncheckedControllers() (unchecked uncheckedControllers) {
+func (r *passData) findUncheckedControllers(o Options) (unchecked uncheckedControllers) {
 	switch {
 	case errors.Is(r.quorumErr, errQuorumDenied) && r.log != nil:
 		unchecked.notes = []string{"the voters of the quorum, because the controllers' login lacks the ACL Describe on the cluster"}
@@ -153,6 +157,14 @@ func (r *passData) findUncheckedControllers() (unchecked uncheckedControllers) {
 	if r.isQuorumBehindBrokers() && r.logErr == nil {
 		const format = "the log of controller %d ends at offset %d, but a broker has applied %d; that controller may have been deposed, or have lost its log"
 		unchecked.gaps = append(unchecked.gaps, fmt.Sprintf(format, r.quorum.leader, r.quorum.committed-1, r.brokers.highestOffset()-1))
+	}
+	for _, omitted := range r.probe.omissions {
+		if o.accepts(omitted) {
+			unchecked.notes = append(unchecked.notes, omitted.asNote())
+			continue
+		}
+		unchecked.gaps = append(unchecked.gaps, omitted.asGap())
+		unchecked.hasTemporaryOmission = unchecked.hasTemporaryOmission || omitted.isTemporary
 	}
 	if r.probe.note != "" {
 		unchecked.notes = append(unchecked.notes, r.probe.note)

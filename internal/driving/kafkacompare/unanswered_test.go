@@ -322,3 +322,13 @@ func TestACheckThatKeepsFailingIsReported(t *testing.T) {
 		}
 	})
 }
+
+func TestAWatchDoesNotPassWithoutARequestThatWasWithheld(t *testing.T) {
+	for _, key := range []kmsg.Key{kmsg.ListOffsets, kmsg.Fetch, kmsg.DescribeLogDirs, kmsg.DescribeConfigs, kmsg.DescribeACLs} {
+		inBubble(t, key.Name(), func(t *testing.T) {
+			c := newFakeCluster(t)
+			c.b1().withheld = []kmsg.Key{key}
+			c.expectOutcome(c.watchFor(60, nil), "UNDECIDED: ")
+		})
+	}
+}

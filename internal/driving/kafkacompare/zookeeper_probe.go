@@ -2,81 +2,59 @@ package kafkacompare
 
 import (
 	"context"
-	"errors"
-	"time"
+	"fmt"
 
-	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"github.com/stalemate-io/stalemate/internal/machine/inflight"
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 )
 
 // A controller that cannot reach ZooKeeper never learns that its session has expired, so it still acts as the controller.
-// This file finds such a controller in a watch without --zookeeper.
+// This file finds such a controller in a watch without --zookeeper. It looks for the broker's session in the ZooKeeper that
+// the broker's config names.
 //
-// It prefers to look for the broker's session in the ZooKeeper that the broker's config names. If the watch cannot read that
-// ZooKeeper, only the broker can tell an outage from a firewall: DescribeUserScramCredentials makes it read one znode. That has
-// a price, because Kafka reads ZooKeeper in a request handler, which waits without a timeout. So during an outage each watch
-// occupies one handler. All watches ask the same broker, so that many of them can disable only that one.
+// If that does not answer, only the broker could tell an outage from a firewall. It is not asked: Kafka reads znodes in a
+// request handler, which waits without a timeout.
 
-const (
-	// discoveryTimeout is short, because a watch of a healthy cluster waits for it once if ZooKeeper is behind a firewall.
-	discoveryTimeout = 2 * time.Second
+const lostSessionExplanation = "The broker is cut off from ZooKeeper, or ZooKeeper refuses it, as after a restore. " +
+	"The brokers may then have the only copy of the newest metadata, and a restart would discard it. --zookeeper shows whether they do."
 
-	onlyCopyWarning = "The brokers may then have the only copy of the newest metadata, and a restart would discard it. "
-
-	lostSessionExplanation = "The broker is cut off from ZooKeeper, or ZooKeeper refuses it, as after a restore. " +
-		onlyCopyWarning + "--zookeeper shows whether they do."
-	lostZooKeeperExplanation = "ZooKeeper is down, or refuses the brokers, as after a restore. " + onlyCopyWarning +
-		"Repeat this command only with --zookeeper: without it, each new watch occupies one more request handler of this broker until ZooKeeper answers."
-)
-
-// zooKeeperProbe finds out whether a broker reaches ZooKeeper.
+// zooKeeperProbe finds out whether a broker has a session with ZooKeeper.
 type zooKeeperProbe struct {
-	// reader is nil until a broker's config has named its ZooKeeper.
-	reader *zooKeeperReader
-	// isUnreadable means that a read has failed. It is not repeated, since a firewall would hold up every pass.
-	isUnreadable bool
+	// reader is nil until a broker's config has named its ZooKeeper. address is that value of zookeeper.connect.
+	reader  *zooKeeperReader
+	address string
 }
 
-// check returns working, which says that the controller acts, unless a broker has lost ZooKeeper.
+// check adds what ZooKeeper says about a broker to working, which says that the controller acts.
 func (z *zooKeeperProbe) check(ctx context.Context, o Options, broker *brokerSession, working controllerProbe) controllerProbe {
+	config := broker.traits.config
+	if config == nil || config.zooKeeperConnect == "" {
+		return working.without(omitUnknownZooKeeper(broker))
+	}
+	state, err := z.readerFor(o, config.zooKeeperConnect).read(ctx, passScope{})
+	if err != nil {
+		return working.without(omitUnreadZooKeeper(config.zooKeeperConnect, err))
+	}
+	if state.isRegistered(broker.id) {
+		return working
+	}
 	name := broker.held.Name
-	if state := z.readRegistrations(ctx, o, broker.traits.config); state != nil {
-		if state.isRegistered(broker.id) {
-			return working
-		}
-		probe := withoutController(name+" has lost its session with ZooKeeper", name)
-		probe.hazard.Explanation = lostSessionExplanation
-		return probe
+	probe := withoutController(name+" has lost its session with ZooKeeper", name)
+	probe.hazard.Explanation = lostSessionExplanation
+	probe.hazard.canTell = func(later *passData) bool {
+		return later.showsWhetherControllerWorks() && !later.probe.omits(UncheckedZooKeeper)
 	}
-	err := broker.probe(ctx, readUserFromZooKeeper)
-	if !errors.Is(err, errNoAnswerInTime) {
-		return working.withError("whether the controller reaches ZooKeeper", err)
-	}
-	probe := withoutController(name+" gets no answer from ZooKeeper", name)
-	probe.hazard.Explanation = lostZooKeeperExplanation
-	probe.hazard.hasJustBegun = !errors.Is(err, inflight.ErrHeldBack)
 	return probe
 }
 
-// readRegistrations returns nil unless the address in a broker's config leads the watch to a ZooKeeper with the cluster's id.
-// config may be nil.
-func (z *zooKeeperProbe) readRegistrations(ctx context.Context, o Options, config *nodeConfig) *zooKeeperState {
-	isNamed := config != nil && config.zooKeeperConnect != ""
-	if z.reader == nil && isNamed && o.ConnectWithoutLogin != nil {
-		o.ConnectZooKeeper = o.ConnectWithoutLogin(config.zooKeeperConnect)
-		o.Chroot = ChrootOf(config.zooKeeperConnect)
+func (z *zooKeeperProbe) readerFor(o Options, address string) *zooKeeperReader {
+	if address != z.address {
+		z.close()
+		o.ConnectZooKeeper = o.ConnectWithoutLogin(address)
+		o.Chroot = ChrootOf(address)
 		z.reader = &zooKeeperReader{options: o}
+		z.address = address
 	}
-	if z.reader == nil || z.isUnreadable {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, discoveryTimeout)
-	defer cancel()
-	state, err := z.reader.read(ctx, passScope{})
-	z.isUnreadable = err != nil
-	return state
+	return z.reader
 }
 
 func (z *zooKeeperProbe) close() {
@@ -85,25 +63,26 @@ func (z *zooKeeperProbe) close() {
 	}
 }
 
-// readUserFromZooKeeper returns errNoAnswerInTime if the broker waits for ZooKeeper. No response has a password or a key.
-func readUserFromZooKeeper(ctx context.Context, broker Connection, supported *kmsg.ApiVersionsResponse) error {
-	if NewestVersion(supported, kmsg.DescribeUserSCRAMCredentials) < 0 {
-		return errUnsupported
+const zooKeeperCheck = "whether the controller reaches ZooKeeper"
+
+func omitUnknownZooKeeper(broker *brokerSession) omission {
+	omitted := omission{allowance: UncheckedZooKeeper, check: zooKeeperCheck, advice: "give ZooKeeper's address with --zookeeper"}
+	omitted.reason = broker.held.Name + " has not told its zookeeper.connect"
+	if broker.wasDenied(kafkameta.FieldBrokerConfig, "") {
+		omitted.reason = "this user lacks the ACL DescribeConfigs on the cluster, which shows ZooKeeper's address"
 	}
-	request := kmsg.NewPtrDescribeUserSCRAMCredentialsRequest()
-	request.Users = []kmsg.DescribeUserSCRAMCredentialsRequestUser{{Name: probeName}}
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
-	defer cancel()
-	response, err := request.RequestWith(ctx, broker)
-	switch {
-	case err != nil:
-		return explainProbeError(ctx, err)
-	case response.ErrorCode != 0:
-		return kerr.ErrorForCode(response.ErrorCode)
-	case len(response.Results) == 0:
-		return errLeftOut
-	case response.Results[0].ErrorCode == kerr.ResourceNotFound.Code:
-		return nil
+	return omitted
+}
+
+func omitUnreadZooKeeper(address string, err error) omission {
+	omitted := omission{allowance: UncheckedZooKeeper, check: zooKeeperCheck}
+	if isUnusable(err) {
+		omitted.reason = fmt.Sprintf("ZooKeeper at %s cannot be read from here (%v)", address, err)
+		omitted.advice = "give its address and any login with --zookeeper"
+		return omitted
 	}
-	return kerr.ErrorForCode(response.Results[0].ErrorCode)
+	omitted.reason = fmt.Sprintf("ZooKeeper does not answer from here (%v)", err)
+	omitted.advice = "if it is up, give an address at which it answers with --zookeeper"
+	omitted.isTemporary = true
+	return omitted
 }

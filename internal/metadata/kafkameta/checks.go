@@ -18,6 +18,8 @@ type Reason struct {
 	Weight Weight
 	// IsTemporary means that the same request may get an answer in a moment.
 	IsTemporary bool
+	// WasNotAsked means that the request was not sent, so the node is not known to refuse it.
+	WasNotAsked bool
 }
 
 // Weight is what an unknown check does to a result. With any weight, a pass does not claim the check's field.
@@ -73,7 +75,7 @@ func (c *comparison) noteUnanswered(held *Copy, item Item) {
 		reason = Reason{Text: "the response left them out", IsTemporary: true}
 	}
 	// Plugins and managed services fail requests for settings in ways of their own, which must not stop a healthy cluster.
-	if item.Field.IsSetting() {
+	if item.Field.IsSetting() && !reason.WasNotAsked {
 		reason.Weight = max(reason.Weight, NeedsNote)
 	}
 	c.noteUnknown(held, item, reason)

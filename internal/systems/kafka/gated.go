@@ -46,19 +46,30 @@ func newGatedNode(gate *inflight.Gate, address string, access *Access, timeout t
 	return &gatedNode{address: address, access: access, gate: gate, timeout: timeout, pool: ownPool}
 }
 
-// describeForGate decides the kind of a request. A node answers ApiVersions and Metadata from a snapshot, without a lock. It
-// queues DescribeQuorum and ListPartitionReassignments for the controller's thread, without occupying a handler. For
-// DescribeUserScramCredentials, a handler waits for ZooKeeper. All other requests are of one kind, since several of them take
-// the locks of partitions. So they block at most one handler in all.
+// describeForGate decides the kind of a request, by what Kafka 3.9 and 4.3 do with it:
+//
+//   - ApiVersions, Metadata and DescribeCluster are answered from a snapshot, without a lock.
+//   - DescribeQuorum and ListPartitionReassignments are queued for the controller's thread, and occupy no handler. The same
+//     holds for a controller's Fetch and FetchSnapshot.
+//   - ListOffsets and Fetch wait for the lock of a partition. A broker holds that while it creates a log, and so while it
+//     waits for its disk or reads the log's config from ZooKeeper.
+//   - DescribeLogDirs asks each disk for its size, DescribeConfigs waits for a change of the broker's config, and
+//     DescribeTransactions for the lock of the coordinator.
+//
+// The last two groups and all other requests are of one kind. So they block at most one handler in all.
+//
+// A broker with ZooKeeper reads znodes in the handler to describe topic configs, quotas or SCRAM credentials. Those requests
+// are never sent to it.
 func (n *gatedNode) describeForGate(key kmsg.Key) inflight.Request {
 	r := inflight.Request{Node: n.address, Kind: key.Name(), Name: "a request for " + key.Name(), Timeout: n.timeout}
 	switch key {
-	case kmsg.ApiVersions, kmsg.Metadata:
+	case kmsg.ApiVersions, kmsg.Metadata, kmsg.DescribeCluster:
 		r.MayOverlap = true
-	case kmsg.DescribeQuorum, kmsg.ListPartitionReassignments, kmsg.DescribeUserSCRAMCredentials:
+	case kmsg.DescribeQuorum, kmsg.ListPartitionReassignments:
 		r.IsForwarded = true
 	default:
 		r.Kind = "other"
+		r.MayBlock = n.access == nil || !n.access.isForControllers
 	}
 	return r
 }
@@ -121,9 +132,8 @@ func (n *gatedNode) send(ctx context.Context, request kmsg.Request, try attempt)
 		}
 		_ = c.Close() // the failure is already reported
 		wasAccepted := time.Since(sentAt) > maxRefusalTime
-		occupiesHandler := !described.IsForwarded || key == kmsg.DescribeUserSCRAMCredentials
 		switch {
-		case !errors.Is(err, protocol.ErrReset), !occupiesHandler:
+		case !errors.Is(err, protocol.ErrReset), described.IsForwarded:
 		case key == kmsg.ApiVersions && (wasAccepted || try == secondAttempt):
 			// This request never blocks, so the whole node is gone. A proxy accepts connections even then.
 			err = inflight.UnreachableError{Err: err}

@@ -179,3 +179,42 @@ func TestABrokerThatIsTooSlowToBeIdentifiedDoesNotCountAsAgreeing(t *testing.T) 
 		t.Errorf("the first round says: %s", first.Headline())
 	}
 }
+
+// newRememberingGate returns the gate of one of the watches that share a folder.
+func newRememberingGate(folder string) *inflight.Gate {
+	return inflight.NewWithMemory(inflight.Memory{Folder: func() (string, error) { return folder, nil }, IsRequired: true})
+}
+
+func TestLaterWatchersSpareABrokerThatHangsUntilItHasRestarted(t *testing.T) {
+	needs.Declare(t, needs.Slow)
+	t.Parallel()
+	cluster := pretend(t, 3)
+	broker := cluster.lock(cluster.brokers[0])
+	folder := t.TempDir()
+	watchOnce := func() (withheld []inflight.Withholding) {
+		gate := newRememberingGate(folder)
+		watcher := opened(t, WatchOptions{Bootstrap: cluster.bootstrap(1), Gate: gate})
+		until(t, watcher, "brokers agree")
+		must(t, watcher.Close())
+		return gate.Withholdings()
+	}
+	watchOnce()
+	for range 19 {
+		withheld := watchOnce()
+		if len(withheld) != 1 || withheld[0].Node != broker.Addr().String() {
+			t.Fatalf("the withholdings are %v", withheld)
+		}
+	}
+	broker.expectOneBlockedHandler(t)
+
+	must(t, broker.Close())
+	cluster.start(cluster.brokers[0], broker.Addr().String())
+	cluster.mu.Lock()
+	for _, b := range cluster.brokers {
+		b.epoch += 2
+	}
+	cluster.mu.Unlock()
+	if withheld := watchOnce(); withheld != nil {
+		t.Errorf("after the restart, the withholdings are %v", withheld)
+	}
+}

@@ -76,7 +76,7 @@ func (c *ReadConnection) isReadOnly(request kmsg.Request) bool {
 		return true
 	case *kmsg.DescribeConfigsRequest, *kmsg.DescribeACLsRequest, *kmsg.DescribeClientQuotasRequest:
 		return true
-	case *kmsg.DescribeGroupsRequest, *kmsg.DescribeTransactionsRequest, *kmsg.ListPartitionReassignmentsRequest, *kmsg.DescribeUserSCRAMCredentialsRequest:
+	case *kmsg.DescribeGroupsRequest, *kmsg.DescribeTransactionsRequest, *kmsg.ListPartitionReassignmentsRequest:
 		return true
 	case *kmsg.FindCoordinatorRequest:
 		// That request creates the coordinators' topic if the broker lacks it.

@@ -74,6 +74,9 @@ type watched struct {
 	identifiedAt time.Time
 	// isAdvertised means that a broker of the cluster has named this address in the last round.
 	isAdvertised bool
+	// offset is the last that it has told, and movedAt when that had last changed or was not behind.
+	offset  int64
+	movedAt time.Time
 }
 
 const (
@@ -290,7 +293,7 @@ func (w *Watcher) round(ctx context.Context) (s *watch.State, size int) {
 	ids := slices.Sorted(maps.Keys(w.brokers))
 	answers, told := make([]watch.Answer, len(ids)), make([]*told, len(ids))
 	shared := w.sharing()
-	q := roundRequest{part: part, doubted: w.judge.Urgent(func(int32) bool { return false }), topics: w.options.Topics}
+	q := roundRequest{part: part, doubted: w.judge.Urgent(func(int32) bool { return false }), topics: w.options.Topics, highestOffset: w.highestOffset()}
 	// If no broker of the cluster is left, the whole cluster may have been set up again.
 	if slices.ContainsFunc(ids, func(id int32) bool { return w.brokers[id].isAdvertised }) {
 		q.cluster = w.Cluster
@@ -400,12 +403,15 @@ type roundRequest struct {
 	doubted []string
 	// cluster is the id that the answers must have, or "".
 	cluster string
+	// highestOffset is from the earlier rounds.
+	highestOffset int64
 }
 
 // tell asks a broker and records its answer in a.
 func (b *watched) tell(ctx context.Context, a *watch.Answer, q roundRequest, suspects []watch.Suspect) *told {
 	t, err := b.everything(ctx, q.part)
 	if err == nil {
+		b.observe(a.Broker, t, q)
 		err = b.checkIdentity(ctx, a, t, q.cluster)
 	}
 	if err == nil && q.part == nil {

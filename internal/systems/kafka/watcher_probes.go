@@ -32,8 +32,9 @@ func (b *watched) checkIdentity(ctx context.Context, a *watch.Answer, t *told, c
 		err = kafkacompare.CheckIdentity(ctx, b.gatedNode, a.Broker, t.supported, t.metadata)
 	}
 	// The metadata of a broker that hangs is needed most, and the hang prevents a pass. Nothing would for a broker that is
-	// only slow, so its answer does not count.
-	if inflight.IsUnanswered(err) && b.hangs() {
+	// only slow, so its answer does not count. A request that is withheld prevents a pass too.
+	mayHang := errors.Is(err, inflight.ErrWithheld) || b.hangs()
+	if inflight.IsUnanswered(err) && mayHang {
 		return nil
 	}
 	if err == nil {

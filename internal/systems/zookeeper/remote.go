@@ -46,17 +46,23 @@ func Connect(ctx context.Context, addrs []string, access *systems.Credentials) (
 		}
 		return any
 	}
-	_, err := awaitRoles(ctx, "a server to serve", r.Roles, serve, func() error {
+	roles, err := awaitRoles(ctx, "a server to serve", r.Roles, serve, func() error {
 		if denied != nil {
 			return denied
 		}
 		return nil
 	})
-	if err != nil {
-		return nil, err
+	switch {
+	case err == nil:
+		return r, nil
+	case denied == nil && roles.areAllUnreachable():
+		return nil, fmt.Errorf("%w: %v", ErrUnreachable, roles)
 	}
-	return r, nil
+	return nil, err
 }
+
+// ErrUnreachable means that a connection to each server was refused, or did not arrive.
+var ErrUnreachable = errors.New("no server accepts a connection")
 
 // Version returns the version that a server reports, if one does.
 func (r *Remote) Version() string { return r.version }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
 	"strings"
 	"time"
@@ -70,6 +71,16 @@ func (r Roles) AllServe() bool {
 		}
 	}
 	return leaders == 1
+}
+
+func (r Roles) areAllUnreachable() bool {
+	for _, role := range r {
+		failure, isOfNetwork := errors.AsType[*net.OpError](role.Err)
+		if !isOfNetwork || failure.Op != "dial" {
+			return false
+		}
+	}
+	return true
 }
 
 // String lists the servers, sorted by name.
