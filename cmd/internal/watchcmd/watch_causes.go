@@ -14,7 +14,7 @@ import (
 const (
 	misroutedExplanation = "Both brokers may be healthy. A DNS record, a Service, a proxy or advertised.listeners is wrong."
 	hangExplanation      = "That request occupies one of the node's handlers, and a thread dump shows what it waits for. " +
-		"This watch sends no further one, but each new watch would block one more handler."
+		"No watch of this user on this machine sends a further one, but a watch elsewhere would block one more handler."
 )
 
 // These are the kinds of symptoms that the comparison does not find.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -13,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/machine/inflight"
+	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
@@ -25,6 +27,8 @@ const (
 	probeName = coordinatorKeyPrefix + "probe"
 	// fieldController stands for the request in the denials of a broker.
 	fieldController = "controller"
+	// nextRecordWait is twice the time after which an idle controller of KRaft appends a record.
+	nextRecordWait = time.Second
 )
 
 // controllerProbe is what the requests have shown. Its zero value means that nothing is known.
@@ -85,9 +89,7 @@ func (b *brokerSession) obeysZooKeeperController() bool {
 
 // probeKRaftController tells an idle log from a controller that hangs. Raft has its own thread, which describes the quorum even then.
 func (r *passData) probeKRaftController(ctx context.Context, previousOffset int64) controllerProbe {
-	// A working controller appends a record twice a second, and every login sees the brokers apply those.
-	haveAdvanced := previousOffset > 0 && r.brokers.highestOffset() > previousOffset
-	if errors.Is(r.quorumErr, errQuorumDenied) && !haveAdvanced {
+	if errors.Is(r.quorumErr, errQuorumDenied) && !r.brokers.areAdvancing(ctx, previousOffset) {
 		omitted := omitDeniedCheck("whether the controller works")
 		omitted.isTemporary = true
 		return controllerProbe{}.without(omitted)
@@ -106,6 +108,20 @@ func (r *passData) probeKRaftController(ctx context.Context, previousOffset int6
 	}
 	name := fmt.Sprint("controller ", r.quorum.leader)
 	return withoutController(name+" leads the quorum, but serves no request, and the metadata stands still", name)
+}
+
+// areAdvancing reports whether the brokers apply new records, which shows every login that the controller works. If the previous
+// pass does not show that, it waits for the next record.
+func (a *brokerAnswers) areAdvancing(ctx context.Context, previousOffset int64) bool {
+	if previousOffset > 0 && a.highestOffset() > previousOffset {
+		return true
+	}
+	brokers := a.kraftBrokers()
+	if len(brokers) == 0 || !sleep.For(ctx, nextRecordWait) {
+		return false
+	}
+	supported, err := brokers[0].Versions(ctx)
+	return err == nil && supported.FinalizedFeaturesEpoch >= a.highestOffset()
 }
 
 // probeDuringMigration asks the controller that a broker with the migration flag names. Under KRaft's controller, that is a
