@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/places"
+	"github.com/stalemate-io/stalemate/internal/places/restart"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/internal/launch"
 )
@@ -152,7 +153,7 @@ func (c *cluster) Leader(ctx context.Context) (string, error) {
 
 // Start restarts a killed member on its data and returns once it serves.
 func (c *cluster) Start(ctx context.Context, node string) error {
-	return launch.Restart(ctx, c.Hosts, node, c.serves)
+	return restart.Procedure{Start: c.Hosts.Start, Died: c.Died, Serves: c.serves}.Run(ctx, node)
 }
 
 // Versions returns the versions of what the cluster runs from.

@@ -266,24 +266,22 @@ func (c *Cluster) knowsLeaders(ctx context.Context, id protocol.ID) error {
 	return nil
 }
 
-// awaitAnswer waits until a node answers. A successful dial is not enough: a Docker
+// answers returns nil if a node answers. A successful dial is not enough: a Docker
 // engine accepts connections to published ports before anything listens there.
-func (c *Cluster) awaitAnswer(ctx context.Context, id protocol.ID) error {
-	return systems.Await(ctx, c, string(id)+" to answer", func() (err error) {
-		conn, err := (&net.Dialer{Timeout: askTimeout}).DialContext(ctx, "tcp", c.at[id].client)
-		if err != nil {
-			return err
-		}
-		defer func() { err = errors.Join(err, conn.Close()) }()
-		if err := conn.SetDeadline(time.Now().Add(askTimeout)); err != nil {
-			return err
-		}
-		if _, err := conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, kmsg.NewPtrApiVersionsRequest(), 0)); err != nil {
-			return err
-		}
-		_, err = conn.Read(make([]byte, 1))
+func (c *Cluster) answers(ctx context.Context, node string) (err error) {
+	conn, err := (&net.Dialer{Timeout: askTimeout}).DialContext(ctx, "tcp", c.at[protocol.ID(node)].client)
+	if err != nil {
 		return err
-	})
+	}
+	defer func() { err = errors.Join(err, conn.Close()) }()
+	if err := conn.SetDeadline(time.Now().Add(askTimeout)); err != nil {
+		return err
+	}
+	if _, err := conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, kmsg.NewPtrApiVersionsRequest(), 0)); err != nil {
+		return err
+	}
+	_, err = conn.Read(make([]byte, 1))
+	return err
 }
 
 // Leader returns the node that is the active controller.

@@ -14,10 +14,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/internal/places"
+	"github.com/stalemate-io/stalemate/internal/places/restart"
 	"github.com/stalemate-io/stalemate/internal/systems/clock"
-	"github.com/stalemate-io/stalemate/internal/systems/internal/launch"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 	"github.com/stalemate-io/stalemate/internal/systems/zookeeper"
 )
@@ -42,7 +41,7 @@ type Cluster struct {
 	upgrade      *upgrade // nil without Options.UpgradeTo
 }
 
-// launchTimeout limits a launch, and a restart whose context has no deadline.
+// launchTimeout limits a launch.
 const launchTimeout = 3 * time.Minute
 
 // Launch starts a cluster and returns once its topic exists and all brokers know its
@@ -155,33 +154,15 @@ func (c *Cluster) Dependencies() []string {
 // old session with ZooKeeper still exists, the broker finds its name taken and exits;
 // it is then started again, as an operator would do.
 func (c *Cluster) Start(ctx context.Context, name string) error {
-	ctx, cancel := launch.UnlessLimited(ctx, launchTimeout)
-	defer cancel()
 	if slices.Contains(c.Dependencies(), name) {
 		return c.store.Start(ctx, name)
 	}
-	for {
-		if err := c.Group.Start(ctx, name); err != nil {
-			return err
-		}
-		err := c.awaitAnswer(ctx, protocol.ID(name))
-		// Another broker may have exited for that reason. Its own Start is about to try again.
-		for foundNameTaken(err) && c.Members[name].Died() == nil && sleep.For(ctx, otherBrokerPause) {
-			err = c.awaitAnswer(ctx, protocol.ID(name))
-		}
-		if err == nil || !foundNameTaken(c.Members[name].Died()) {
-			return err
-		}
-	}
+	return restart.Procedure{Start: c.Group.Start, Died: c.Died, Serves: c.answers, IsWorthRetry: foundNameTaken}.Run(ctx, name)
 }
 
-// otherBrokerPause is how long Start waits for the next attempt of another broker.
-const otherBrokerPause = 50 * time.Millisecond
-
-// foundNameTaken reports whether an error is the exit of a broker whose old session still exists.
-func foundNameTaken(err error) bool {
-	died, hasDied := errors.AsType[*places.DiedError](err)
-	return hasDied && strings.Contains(died.Tail, "NodeExistsException")
+// foundNameTaken reports whether a broker has exited because its old session still exists.
+func foundNameTaken(died *places.DiedError) bool {
+	return strings.Contains(died.Tail, "NodeExistsException")
 }
 
 // Close kills every node, closes the links, and removes the containers.

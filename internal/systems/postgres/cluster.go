@@ -17,6 +17,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/places"
 	"github.com/stalemate-io/stalemate/internal/places/links"
 	"github.com/stalemate-io/stalemate/internal/places/local"
+	"github.com/stalemate-io/stalemate/internal/places/restart"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/internal/launch"
 )
@@ -54,7 +55,7 @@ const (
 	CommitLocal       = "local"
 )
 
-// launchTimeout limits a launch, and the start of a server.
+// launchTimeout limits a launch.
 const launchTimeout = time.Minute
 
 // Cluster is a running primary with its standbys.
@@ -354,17 +355,17 @@ func (c *Cluster) awaitStandbys(ctx context.Context, primary string, n int) erro
 
 // Start restarts a killed server on its data and returns once it accepts clients.
 func (c *Cluster) Start(ctx context.Context, node string) error {
-	if err := errors.Join(c.removeEmptyLockFile(node), c.Group.Start(ctx, node)); err != nil {
+	if err := c.removeEmptyLockFile(node); err != nil {
 		return err
 	}
-	ctx, cancel := launch.UnlessLimited(ctx, launchTimeout)
-	defer cancel()
-	return systems.Await(ctx, c, node+" to take clients", func() error {
-		if _, err := c.ask(ctx, node, "select 1"); err != nil {
-			return err
-		}
-		return c.learnVersion(ctx, node)
-	})
+	return restart.Procedure{Start: c.Group.Start, Died: c.Died, Serves: c.serves}.Run(ctx, node)
+}
+
+func (c *Cluster) serves(ctx context.Context, node string) error {
+	if _, err := c.ask(ctx, node, "select 1"); err != nil {
+		return err
+	}
+	return c.learnVersion(ctx, node)
 }
 
 // removeEmptyLockFile does what an operator has to do if a server has crashed while it wrote postmaster.pid. PostgreSQL

@@ -15,6 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/places"
+	"github.com/stalemate-io/stalemate/internal/places/restart"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/internal/launch"
 )
@@ -162,12 +163,14 @@ func (d *directory) noteVersion(ctx context.Context, address string, versions ma
 
 // Start restarts a killed server on its data and returns once it serves.
 func (c *cluster) Start(ctx context.Context, node string) error {
-	return launch.Restart(ctx, c.Servers, node, func(ctx context.Context, node string) error {
-		if _, err := c.ask(ctx, c.Group.ClientAddr(node), "PING"); err != nil {
-			return err
-		}
-		return c.learnVersion(ctx, node)
-	})
+	return restart.Procedure{Start: c.Servers.Start, Died: c.Died, Serves: c.serves}.Run(ctx, node)
+}
+
+func (c *cluster) serves(ctx context.Context, node string) error {
+	if _, err := c.ask(ctx, c.Group.ClientAddr(node), "PING"); err != nil {
+		return err
+	}
+	return c.learnVersion(ctx, node)
 }
 
 // Nodes lists the servers, Dependencies the Sentinels.

@@ -15,6 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/places"
 	"github.com/stalemate-io/stalemate/internal/places/links"
 	"github.com/stalemate-io/stalemate/internal/places/local"
+	"github.com/stalemate-io/stalemate/internal/places/restart"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/internal/launch"
 )
@@ -40,7 +41,7 @@ const (
 )
 
 const (
-	// launchTimeout limits a launch, and a restart whose context has no deadline.
+	// launchTimeout limits a launch.
 	launchTimeout = 2 * time.Minute
 	// quorumPatience covers the time between a server's election and the moment when it
 	// listens for followers. Followers that dial it directly are refused and try again
@@ -239,17 +240,18 @@ func (e *Ensemble) Leader(ctx context.Context) (string, error) { return leader(c
 // Start restarts a killed server on its data and returns once it serves. A server
 // that serves may still lack what was written while it was down.
 func (e *Ensemble) Start(ctx context.Context, node string) error {
-	if err := e.Group.Start(ctx, node); err != nil {
-		return err
+	died := func() error { return e.Members[node].Died() } // it may get a quorum although another has crashed
+	return restart.Procedure{Start: e.Group.Start, Died: died, Serves: e.serves}.Run(ctx, node)
+}
+
+// serves returns an error with the roles of all servers unless one of them serves.
+func (e *Ensemble) serves(ctx context.Context, node string) error {
+	roles := e.Roles(ctx)
+	if roles[node].Err != nil {
+		return fmt.Errorf("%v", roles)
 	}
-	ctx, cancel := launch.UnlessLimited(ctx, launchTimeout)
-	defer cancel()
-	serves := func(r Roles) bool { return r[node].Err == nil }
-	roles, err := awaitRoles(ctx, node+" to serve", e.Roles, serves, e.Members[node].Died)
-	if err == nil {
-		e.version.CompareAndSwap(nil, new(roles[node].Version))
-	}
-	return err
+	e.version.CompareAndSwap(nil, new(roles[node].Version))
+	return nil
 }
 
 // Close kills every server, paused ones too, and closes the links.

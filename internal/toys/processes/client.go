@@ -53,12 +53,10 @@ func (c *Cluster) awaitLeaders(ctx context.Context) error {
 	return nil
 }
 
-// awaitAnswer waits until a node answers, even with an error.
-func (c *Cluster) awaitAnswer(ctx context.Context, id node.ID) error {
-	return systems.Await(ctx, c, string(id)+" to answer", func() error {
-		_, err := c.believes(ctx, id, protocol.Partition{Topic: "t"}, protocol.ReadBroker)
-		return err
-	})
+// answers returns nil if a node answers, even with an error.
+func (c *Cluster) answers(ctx context.Context, name string) error {
+	_, err := c.believes(ctx, node.ID(name), protocol.Partition{Topic: "t"}, protocol.ReadBroker)
+	return err
 }
 
 // Leader returns the controller that says that it is active, or the one with the highest epoch if several do. A

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/places"
+	"github.com/stalemate-io/stalemate/internal/places/restart"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/clock"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
@@ -54,8 +55,7 @@ type Cluster struct {
 }
 
 const (
-	// launchTimeout limits how long the launch of a cluster or the restart of a node may
-	// take.
+	// launchTimeout limits the launch of a cluster.
 	launchTimeout = time.Minute
 )
 
@@ -181,12 +181,7 @@ func (c *Cluster) Start(ctx context.Context, name string) error {
 	if slices.Contains(c.Dependencies(), name) {
 		return c.store.Start(ctx, name)
 	}
-	if err := c.Group.Start(ctx, name); err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, launchTimeout)
-	defer cancel()
-	return c.awaitAnswer(ctx, node.ID(name))
+	return restart.Procedure{Start: c.Group.Start, Died: c.Died, Serves: c.answers}.Run(ctx, name)
 }
 
 // Stop makes every node shut down cleanly and then ends the store, so that the committed

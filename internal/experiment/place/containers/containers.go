@@ -107,7 +107,7 @@ func (p Deployment) Start(ctx context.Context, needs place.Needs) (*place.Cluste
 	if err := cmp.Or(err, refuseUnconfirmed(found, needs)); err != nil {
 		return nil, errors.Join(err, found.Close())
 	}
-	c, err := p.Connect(ctx, adoption, hosts{found, adoption})
+	c, err := p.Connect(ctx, adoption, found)
 	if err != nil {
 		return nil, err
 	}
@@ -158,14 +158,4 @@ func Narrow(shape systems.Shape, containers int, whyUnbreakable string) systems.
 		shape.WhyUnbreakable = whyUnbreakable
 	}
 	return shape
-}
-
-// hosts are containers whose Start returns once the node serves.
-type hosts struct {
-	*docker.Adopted
-	adoption systems.Adoption
-}
-
-func (h hosts) Start(ctx context.Context, node string) error {
-	return guest.Restart(ctx, h.adoption, h.Adopted, node)
 }

@@ -8,13 +8,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/stalemate-io/stalemate/internal/experiment/load"
 	"github.com/stalemate-io/stalemate/internal/experiment/place"
 	"github.com/stalemate-io/stalemate/internal/experiment/plan"
-	"github.com/stalemate-io/stalemate/internal/machine/sleep"
-	"github.com/stalemate-io/stalemate/internal/places/local"
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
@@ -107,13 +104,15 @@ func (g Guest) Prepare(dir string) (systems.Adoption, error) {
 // Hosts are containers or pods in which a cluster was found.
 type Hosts interface {
 	systems.Adopted
+	systems.Site
 	// Others lists the containers or pods that work with the nodes, but are not nodes themselves.
 	Others() []string
 	Warnings() []string
 }
 
 // Connect returns the cluster in some hosts. If that fails, it closes them.
-func (g Guest) Connect(ctx context.Context, adoption systems.Adoption, hosts Hosts) (*place.Cluster, error) {
+func (g Guest) Connect(ctx context.Context, adoption systems.Adoption, found Hosts) (*place.Cluster, error) {
+	hosts := &restartingHosts{Hosts: found, adoption: adoption}
 	running, err := adoption.Connect(ctx, hosts)
 	if err != nil {
 		if _, denied := errors.AsType[*systems.DeniedError](err); !denied && !g.Described {
@@ -132,21 +131,4 @@ func (g Guest) Connect(ctx context.Context, adoption systems.Adoption, hosts Hos
 	c.Shape = new(systems.ShapeOf(c.ClusterWithAbilities))
 	c.Shape.Links = systems.CutAndSlowed // also if this run has not opened them
 	return c, nil
-}
-
-// Restart starts a node and returns once it serves. If the node exits, it is started again, as an operator
-// would do: a broker of Kafka exits while its old session with ZooKeeper lasts.
-func Restart(ctx context.Context, adoption systems.Adoption, hosts systems.Hosts, node string) error {
-	for {
-		if err := hosts.Start(ctx, node); err != nil || adoption.Serves == nil || hosts.ClientAddr(node) == "" {
-			return err
-		}
-		err := systems.Await(ctx, hosts, node+" to serve", func() error { return adoption.Serves(ctx, hosts.ClientAddr(node)) })
-		if died, ok := errors.AsType[*local.DiedError](err); !ok || died.Node != node {
-			return err
-		}
-		if !sleep.For(ctx, time.Second) {
-			return err
-		}
-	}
 }

@@ -84,7 +84,7 @@ func (p Deployment) Start(ctx context.Context, needs place.Needs) (*place.Cluste
 	if err != nil {
 		return nil, err
 	}
-	c, err := p.Connect(ctx, adoption, hosts{found, adoption})
+	c, err := p.Connect(ctx, adoption, found)
 	if err != nil {
 		return nil, err
 	}
@@ -104,14 +104,4 @@ func (p Deployment) Start(ctx context.Context, needs place.Needs) (*place.Cluste
 		}
 	}
 	return c, nil
-}
-
-// hosts are pods whose Start returns once the node serves.
-type hosts struct {
-	*kubernetes.Adopted
-	adoption systems.Adoption
-}
-
-func (h hosts) Start(ctx context.Context, node string) error {
-	return guest.Restart(ctx, h.adoption, h.Adopted, node)
 }

@@ -77,7 +77,7 @@ func (p Deployment) Start(ctx context.Context, needs place.Needs) (*place.Cluste
 	if err != nil {
 		return nil, err
 	}
-	c, err := p.Connect(ctx, adoption, hosts{found, adoption})
+	c, err := p.Connect(ctx, adoption, found)
 	if err != nil {
 		return nil, err
 	}
@@ -90,14 +90,4 @@ func (p Deployment) Start(ctx context.Context, needs place.Needs) (*place.Cluste
 		c.Shape.WhyUnkillable = why
 	}
 	return c, nil
-}
-
-// hosts are hosts whose Start returns once the node serves.
-type hosts struct {
-	*ssh.Adopted
-	adoption systems.Adoption
-}
-
-func (h hosts) Start(ctx context.Context, node string) error {
-	return guest.Restart(ctx, h.adoption, h.Adopted, node)
 }

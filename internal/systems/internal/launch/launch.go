@@ -10,7 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
-// Timeout limits a launch, and a restart.
+// Timeout limits a launch.
 const Timeout = time.Minute
 
 // Names returns the names of n nodes, such as r1, r2 and r3.
@@ -64,15 +64,7 @@ func All(ctx context.Context, nodes []string, serves Serves) error {
 	return nil
 }
 
-// Restart starts a killed node on its data and returns once it serves.
-func Restart(ctx context.Context, hosts systems.Hosts, node string, serves Serves) error {
-	if err := hosts.Start(ctx, node); err != nil {
-		return err
-	}
-	return Await(ctx, hosts, node+" to serve", func(ctx context.Context) error { return serves(ctx, node) })
-}
-
-// UnlessLimited limits a wait for a restart, unless the caller has: its limit is a setting of the user.
+// UnlessLimited limits a wait, unless the caller has: its limit is a setting of the user.
 func UnlessLimited(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
 	if _, limited := ctx.Deadline(); limited {
 		return context.WithCancel(ctx)
