@@ -2,12 +2,15 @@ package compose
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
+	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 )
@@ -177,8 +180,16 @@ func (p Project) Hashes(ctx context.Context, c *Config, services []string) (map[
 	if len(services) == 0 {
 		return nil, nil
 	}
+	// Compose 2.22 to 5.4 leaves env_file out of these hashes, but not out of the labels. So it gets the resolved file.
 	p.Profiles = []string{"*"}
-	out, err := p.run(ctx, nil, "config", "--hash", strings.Join(services, ","))
+	resolved, err := p.run(ctx, nil, append([]string{"config", "--format", "json"}, services...)...)
+	if err != nil {
+		return nil, err
+	}
+	p.Dir = cmp.Or(p.Dir, filepath.Dir(p.Files[0]))
+	p.Files = []string{"-"}
+	feed := func(cmd *exec.Cmd) { cmd.Stdin = bytes.NewReader(resolved) }
+	out, err := p.run(ctx, feed, "config", "--hash", strings.Join(services, ","))
 	hashes := map[string]string{}
 	for line := range strings.Lines(string(out)) {
 		if words := strings.Fields(line); len(words) == 2 {
