@@ -33,8 +33,12 @@ func remoteCommand(asRoot bool) string {
 	return "exec sh -c '" + strings.Join(strings.Fields(scriptComment.ReplaceAllString(loginScript, "")), " ") + "' sh " + role
 }
 
-// sshOptions only make ssh notice a dead host. All else is left to the user's configuration.
-var sshOptions = []string{"-T", "-o", "ConnectTimeout=15", "-o", "ServerAliveInterval=5"}
+// sshOptions make ssh notice a dead host, and turn off what a configuration may add for interactive logins. ssh uses a
+// shared connection, but opens none: that would outlive the run, or end the sessions of others with it.
+var sshOptions = []string{
+	"-T", "-o", "ConnectTimeout=15", "-o", "ServerAliveInterval=5",
+	"-o", "RemoteCommand=none", "-o", "ClearAllForwardings=yes", "-o", "ControlMaster=no",
+}
 
 // uploadTimeout limits the copy of the helper, which has about 15 MB.
 const uploadTimeout = 10 * time.Minute
@@ -61,7 +65,9 @@ type connection struct {
 
 // logIn returns once the host is ready for the helper. ssh may ask questions at the terminal meanwhile.
 func logIn(ctx context.Context, destination string, asRoot bool) (c *connection, err error) {
-	if c, err = startSSH(destination, asRoot); err != nil {
+	terminal := lendTerminal()
+	defer terminal.takeBack()
+	if c, err = startSSH(destination, asRoot, terminal); err != nil {
 		return nil, err
 	}
 	defer context.AfterFunc(ctx, c.kill)()
@@ -79,10 +85,10 @@ func logIn(ctx context.Context, destination string, asRoot bool) (c *connection,
 	return c, nil
 }
 
-func startSSH(destination string, asRoot bool) (*connection, error) {
+func startSSH(destination string, asRoot bool, terminal lentTerminal) (*connection, error) {
 	running, kill := context.WithCancel(context.Background())
 	c := &connection{kill: kill, exited: make(chan struct{})}
-	cmd, err := sshCommand(running, append(append([]string{}, sshOptions...), "--", destination, remoteCommand(asRoot)))
+	cmd, err := sshCommand(running, append(append([]string{}, sshOptions...), "--", destination, remoteCommand(asRoot)), terminal)
 	if err != nil {
 		kill()
 		return nil, fmt.Errorf("%w; install the client of OpenSSH", err)

@@ -6,7 +6,7 @@
 sudo=;
 if [ "$1" = root ] && [ "$(id -u)" -ne 0 ]; then
   sudo="sudo -n";
-  $sudo true || { echo "faults need root: log in as root, or allow sudo without a password" >&2; exit 1; };
+  $sudo true || { echo "faults need root: log in as root, or allow sudo without a password and without a terminal (in sudoers, set NOPASSWD and turn off requiretty)" >&2; exit 1; };
 fi;
 
 dir=;
