@@ -66,6 +66,12 @@ func startUntilFault(t *testing.T, c *exec.Cmd) {
 	if err := c.Start(); err != nil {
 		t.Fatal(err)
 	}
+	awaitFault(t, c)
+}
+
+// awaitFault returns once the first fault of a run is in force.
+func awaitFault(t *testing.T, c *exec.Cmd) {
+	t.Helper()
 	for end := time.Now().Add(2 * time.Minute); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
 		// The history has one event before the fault is injected, and one after.
 		history, _ := os.ReadFile(filepath.Join(c.Dir, "store", "latest", "history.jsonl"))
@@ -159,11 +165,7 @@ func TestKafkaBesideItsZooKeeperPassesLastReplica(t *testing.T) {
 	requireOutput(t, onHosts(t, "run kafka --trouble last-replica --yes"), `(?ms)ports 2181, 2888, 3888 and 9092.*^PASS: `)
 	// A broker exits at its start as long as its old session lasts.
 	c := onHosts(t, "run kafka --workload data --yes", "at 1s for 5m kill-leader")
-	startUntilFault(t, c)
-	if err := c.Process.Kill(); err != nil {
-		t.Fatal(err)
-	}
-	_ = c.Wait() // it was killed
+	killDuringFault(t, c)
 	hosttest.Await(t, "exec 3<>/dev/tcp/localhost/9092")
 	hosttest.Await(t, nothingIsLeft)
 }

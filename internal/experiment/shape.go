@@ -49,6 +49,9 @@ func (x Experiment) Shape(ctx context.Context) (systems.Shape, error) {
 			return nil
 		})
 	}
+	if _, isRefused := errors.AsType[*plan.RefusedError](err); isRefused {
+		err = &RefusedError{err}
+	}
 	return plan.ShapeUnder(x.Workload, x.System, shape), err
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/internal/experiment/place"
 	"github.com/stalemate-io/stalemate/internal/experiment/place/guest"
@@ -81,7 +82,8 @@ func (x *Experiment) ConnectHosts(ctx context.Context, further ...nemesis.Fault)
 		return nil, nil, err
 	}
 	needs := place.NeedsOf(p)
-	if in.Hosts, err = ssh.Connect(ctx, in.Choice, place.HasFault(append(needs.Faults, further...))); err != nil {
+	needs.Faults = slices.Concat(needs.Faults, further)
+	if in.Hosts, err = ssh.Connect(ctx, in.Choice, place.HasFault(needs.Faults)); err != nil {
 		return nil, nil, err
 	}
 	lines, err = in.Preview(ctx, needs)

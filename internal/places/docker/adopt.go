@@ -107,6 +107,9 @@ func Adopt(ctx context.Context, c Choice, dir string) (_ *Adopted, err error) {
 func (a *Adopted) Nodes() []string  { return slices.Clone(a.cluster.Nodes) }
 func (a *Adopted) Others() []string { return slices.Clone(a.cluster.Others) }
 
+// Strangers has a sentence for each member that the cluster lists, and that is in none of the containers.
+func (a *Adopted) Strangers() []string { return slices.Clone(a.cluster.Strangers) }
+
 // Count returns the number of containers among which the cluster is looked for.
 func (a *Adopted) Count() int { return len(a.all) }
 

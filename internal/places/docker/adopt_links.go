@@ -19,17 +19,14 @@ func (a *Adopted) openLinks(ctx context.Context) error {
 	if !a.choice.Breaks || a.WhyUnbreakable() != "" {
 		return nil
 	}
-	strangers := a.cluster.Strangers
-	if len(strangers) == 0 {
-		var err error
-		if strangers, err = a.unnamedPartners(ctx); err != nil {
-			return err
-		}
-		for _, text := range strangers {
-			a.addWarning("%s", text)
-		}
+	partners, err := a.unnamedPartners(ctx)
+	if err != nil {
+		return err
 	}
-	a.links = a.fleet.OpenLinks(strangers)
+	for _, text := range partners {
+		a.addWarning("%s", text)
+	}
+	a.links = a.fleet.OpenLinks(slices.Concat(a.cluster.Strangers, partners))
 	if err := a.links.Prepare(); err != nil {
 		return err
 	}

@@ -143,9 +143,6 @@ func (a *Adopted) findCluster(ctx context.Context) (err error) {
 	if a.adoption.Instances.Names == nil { // the instances of an application need no port
 		a.cluster.Introduce(a.printProgress, func(node string) string { return fmt.Sprint("port ", a.fleet.Port(node)) })
 	}
-	if len(a.cluster.Strangers) == 0 && a.run.Needs.Breaks {
-		a.cluster.Strangers = a.findStrangersByConnections()
-	}
 	for _, text := range slices.Concat(a.cluster.Limits, a.cluster.Strangers) {
 		a.addWarning(text)
 	}
@@ -200,10 +197,17 @@ func (a *Adopted) openLinks(ctx context.Context) error {
 			return fmt.Errorf("the address of the API server: %w", err)
 		}
 	}
-	a.links = a.fleet.OpenLinks(a.cluster.Strangers)
+	partners := a.findStrangersByConnections()
+	for _, text := range partners {
+		a.addWarning(text)
+	}
+	a.links = a.fleet.OpenLinks(slices.Concat(a.cluster.Strangers, partners))
 	a.untilClose(func(ctx context.Context) { a.links.WatchRoster(ctx, a.adoption, a.cluster.Nodes) })
 	return a.links.Prepare()
 }
+
+// Strangers has a sentence for each member that the cluster lists, and that is in none of the pods.
+func (a *Adopted) Strangers() []string { return slices.Clone(a.cluster.Strangers) }
 
 // atClose lets Close call do, which cannot fail.
 func (a *Adopted) atClose(do func()) {

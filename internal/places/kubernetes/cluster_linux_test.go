@@ -129,9 +129,9 @@ func TestARestartByALivenessProbeIsNoCrash(t *testing.T) {
 	l.expectFaults("pause-node", "liveness-restart")
 }
 
-func TestAPartitionThatMissesAMemberDoesNotPass(t *testing.T) {
+func TestAPartitionThatWouldMissAMemberIsRefused(t *testing.T) {
 	l := newLab(t, examples+"etcd.yaml")
-	l.start("run etcd --pods etcd-0,etcd-1 --faults isolate-node --time 8s --yes").ends(undecided, "cannot be cut off")
+	l.start("run etcd --pods etcd-0,etcd-1 --faults isolate-node --time 8s --yes").ends(misused, "is in none of the given pods")
 	if added := l.kubectl("get pod etcd-2 -o jsonpath={.spec.ephemeralContainers}"); added != "" {
 		t.Errorf("a pod that was not chosen has got %s", added)
 	}

@@ -211,7 +211,12 @@ func (a *Adopted) openLinks() error {
 	if !a.run.BreaksLinks {
 		return nil
 	}
-	a.links = a.fleet.OpenLinks(a.cluster.Strangers)
+	partners := unnamedPartners(a.members)
+	for _, text := range partners {
+		a.say("%s", text)
+	}
+	a.warnings = append(a.warnings, partners...)
+	a.links = a.fleet.OpenLinks(slices.Concat(a.cluster.Strangers, partners))
 	return a.links.Prepare()
 }
 
@@ -227,7 +232,7 @@ func (a *Adopted) memberHosts() []*host {
 	return xslices.ConvertAll(a.members, func(m *member) *host { return a.host(m.name) })
 }
 
-// Close undoes all faults, and returns once each server that was killed listens again. It is safe to call twice.
+// Close undoes all faults, and returns once each server that they have ended listens again. It is safe to call twice.
 func (a *Adopted) Close() (err error) {
 	a.closed.Do(func() {
 		// The helper of a lost connection does this by itself.

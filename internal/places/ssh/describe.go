@@ -24,8 +24,11 @@ func (a *Adopted) Describe() (lines []string) {
 		lines = append(lines, m.name+" ("+describeMachine(m.hostView)+")")
 		for i, server := range m.servers {
 			role := "never paused or killed"
-			if i == 0 {
+			switch {
+			case i == 0:
 				role = describeRestart(server, a.startCommandOf(m))
+			case m.servers[0].HasStopCommand:
+				role = "no fault aims at it, but the ExecStop of " + m.servers[0].Unit + " may end it"
 			}
 			lines = append(lines, fmt.Sprintf("  %s, process %d, %s", server.Program, server.PID, role))
 		}
@@ -53,6 +56,8 @@ func describeMachine(view hostView) string {
 
 func describeRestart(server helper.Server, startCommand string) string {
 	switch {
+	case server.Manager != 0:
+		return fmt.Sprintf("managed by process %d, so faults hit all of %s", server.Manager, server.Unit)
 	case server.Unit != "":
 		return "started by " + server.Unit
 	case startCommand != "":

@@ -7,10 +7,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/machine/crash"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/internal/places/internal/fleet"
+	"github.com/stalemate-io/stalemate/internal/places/internal/helper"
 	"github.com/stalemate-io/stalemate/internal/places/local"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/english"
@@ -98,10 +100,14 @@ func (a *Adopted) ReadFile(ctx context.Context, name, path string) (content []by
 	return content, err
 }
 
-// WhyUnkillable says why the nodes could not be started again after a kill, or returns "".
+// WhyUnkillable says why the servers could not be started again after a kill, or returns "".
 func (a *Adopted) WhyUnkillable() string {
 	var lacking []string
 	for _, m := range a.members {
+		if twin := m.endangeredTwin(); twin.PID != 0 {
+			return fmt.Sprintf("on %s, the ExecStop of %s may also end process %d, another %s, which could not be started again; give that a unit of systemd",
+				m.name, m.servers[0].Unit, twin.PID, twin.Program)
+		}
 		if m.clientPort != 0 && len(m.servers) > 0 && !a.canRestart(m) {
 			lacking = append(lacking, m.name)
 		}
@@ -110,6 +116,29 @@ func (a *Adopted) WhyUnkillable() string {
 		return ""
 	}
 	return "the server on " + english.List(lacking) + " is no unit of systemd, so it could not be started again; name the command that starts it with --start-command"
+}
+
+// endangeredTwin returns a server without a unit that runs the same program as the member's server, if that has an
+// ExecStop. Such a command often finds its processes by name. The PID is 0 if there is none.
+func (m *member) endangeredTwin() helper.Server {
+	if len(m.servers) == 0 || !m.servers[0].HasStopCommand {
+		return helper.Server{}
+	}
+	return xslices.Find(m.Servers, func(s helper.Server) bool { return s.Unit == "" && s.Program == m.servers[0].Program })
+}
+
+// describeEndedNeighbours has a sentence for each server of a host that has ended because another was stopped.
+func describeEndedNeighbours(h *host) (sentences []string) {
+	ended, _ := h.ListEndedNeighbours(context.Background()) // Died reports a lost connection
+	for _, server := range ended {
+		remedy := "so " + server.Unit + " was started again"
+		if server.Unit == "" {
+			remedy = "and is no unit of systemd, so you have to start it again"
+		}
+		sentences = append(sentences, fmt.Sprintf("on %s, %s at %s also ended when a fault stopped the server, %s",
+			h.name, server.Program, describePorts(server.Ports), remedy))
+	}
+	return sentences
 }
 
 func (a *Adopted) canRestart(m *member) bool {

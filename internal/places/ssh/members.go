@@ -1,6 +1,7 @@
 package ssh
 
 import (
+	"fmt"
 	"net/netip"
 	"slices"
 
@@ -96,6 +97,21 @@ func memberAt(members []*member, from *member, address netip.Addr) *member {
 		return from
 	}
 	return xslices.Find(members, func(m *member) bool { return slices.Contains(m.Addresses, address) })
+}
+
+// unnamedPartners has a sentence for each managed server that is connected to a machine outside the members. The store
+// in which its manager keeps the leader's lock may be there, and a partition would then depose nobody.
+func unnamedPartners(members []*member) (sentences []string) {
+	for _, m := range members {
+		for _, server := range m.servers {
+			isOutside := func(c helper.Connection) bool { return memberAt(members, m, c.Far.Addr()) == nil }
+			if i := slices.IndexFunc(server.Outgoing, isOutside); i >= 0 && server.Manager != 0 {
+				sentences = append(sentences, fmt.Sprintf("%s on %s is connected to %s, which cannot be cut off; name that host too, with --ssh",
+					server.Unit, m.name, server.Outgoing[i].Far))
+			}
+		}
+	}
+	return sentences
 }
 
 // firstEphemeralPort is where the range begins from which Linux takes the ports of outgoing connections.

@@ -74,6 +74,26 @@ func TestFaultsHitOnlyTheServersAndPortsOfTheCluster(t *testing.T) {
 	}
 }
 
+func TestTheStoreOfAManagerHasToBeAmongTheHosts(t *testing.T) {
+	for _, test := range []struct {
+		store         string
+		manager, want int
+	}{
+		{store: "10.0.0.9:2379", manager: 7, want: 1},
+		{store: "10.0.0.2:2379", manager: 7},
+		{store: "127.0.0.1:8500", manager: 7},
+		{store: "10.0.0.9:389"},
+	} {
+		database := server("postgres", []int{5432}, test.store)
+		database.Manager = test.manager
+		members := membersWith(5432, []helper.Server{database}, []helper.Server{server("etcd", []int{2379})})
+		chooseServers(members)
+		if got := unnamedPartners(members); len(got) != test.want {
+			t.Errorf("%+v: got %q", test, got)
+		}
+	}
+}
+
 func TestAnAddressOfSeveralHostsBelongsToNone(t *testing.T) {
 	view := func(name string, addresses ...string) hostView {
 		v := hostView{name: name}

@@ -3,6 +3,7 @@ package ssh
 import (
 	"slices"
 
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/systems"
 )
 
@@ -13,6 +14,9 @@ func (a *Adopted) Nodes() []string { return slices.Clone(a.cluster.Nodes) }
 
 // Others lists the hosts that serve no clients but work with the nodes, so that a partition has to cut them off too.
 func (a *Adopted) Others() []string { return slices.Clone(a.cluster.Others) }
+
+// Strangers has a sentence for each member that the cluster lists, and that is in none of the hosts.
+func (a *Adopted) Strangers() []string { return slices.Clone(a.cluster.Strangers) }
 
 // ClientAddr returns an address on this machine that leads through the node's helper.
 func (a *Adopted) ClientAddr(node string) string { return a.fleet.ClientAddr(node) }
@@ -37,7 +41,10 @@ func (a *Adopted) HostAbilities() systems.HostAbilities {
 }
 
 // Warnings returns the warnings about the hosts, for the verdict.
-func (a *Adopted) Warnings() []string { return slices.Clone(a.warnings) }
+func (a *Adopted) Warnings() []string {
+	ended := background.Map(a.memberHosts(), describeEndedNeighbours)
+	return slices.Concat(a.warnings, slices.Concat(ended...))
+}
 
 // Machine returns nil: the disks and clocks of the user's hosts are never broken.
 func (*Adopted) Machine(string) systems.Machine { return nil }

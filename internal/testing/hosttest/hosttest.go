@@ -53,8 +53,12 @@ const ZooKeeperServes = `exec 3<>/dev/tcp/localhost/2181; echo srvr >&3; timeout
 var readyScripts = map[string]string{
 	"zookeeper": ZooKeeperServes,
 	"kafka":     "grep 'KafkaServer id=.. started' /var/lib/kafka/server.log",
+	"patroni":   "curl -fsS localhost:8008/readiness",
 	"bystander": "exec 3<>/dev/tcp/localhost/8000",
 }
+
+// ExitOnce is a script after which the next start of ZooKeeper exits, as a broker does while its old session lasts.
+const ExitOnce = "touch /var/lib/zookeeper/exit-once"
 
 // Install starts servers as units of systemd on all hosts, in their order, and removes them after the test.
 func Install(t *testing.T, servers ...string) {

@@ -28,6 +28,7 @@ const (
 	// The default version of ZooKeeper can stall or lose writes when two of its hosts are cut off in turn.
 	getNewZooKeeper = "bin/stalemate run zookeeper --server-version 3.9.5 --faults none --time 1s --store bin/tests/store"
 	getBrowser      = "scripts/install-test-tools browser"
+	getPatroni      = "scripts/install-test-tools patroni"
 	getTools        = "scripts/install-test-tools tools"
 	raceDetector    = "CGO_ENABLED=1"
 	fixedSeed       = "-p 1 -stalemate.seed=1"
@@ -58,7 +59,7 @@ var steps = []step{
 	{longTier, "kafka", "wordings", "scripts/kafka-sources bin/kafka-sources", &suite{groups: in(wordingTests), wrapper: `KAFKA_SOURCES="$PWD/bin/kafka-sources"`}},
 	{longTier, "pods", "tests", getServers, &suite{groups: in(kubernetesTests), wrapper: "scripts/with-images pods", flags: alone + patient}},
 	{longTier, "pods", "election", getServers + " && scripts/with-images pods scripts/test-election-in-pods", nil},
-	{longTier, "hosts", "", getKafka + " && " + getNewZooKeeper, &suite{groups: in(hostTests), wrapper: "scripts/with-hosts", flags: alone + patient}},
+	{longTier, "hosts", "", getKafka + " && " + getNewZooKeeper + " && " + getPatroni, &suite{groups: in(hostTests), wrapper: "scripts/with-hosts", flags: alone + patient}},
 	{longTier, "versions", "", "make test-versions", nil},
 	{longTier, "next-go", "", "", &suite{groups: in(quickTests, slowTests), dir: "experiment/inprocess", wrapper: `GOTOOLCHAIN="$NEXT_GO"`, flags: patient}},
 	{longTier, "virtual-time", "linux", "make test-linux", nil},

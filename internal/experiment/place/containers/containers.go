@@ -107,7 +107,7 @@ func (p Deployment) Start(ctx context.Context, needs place.Needs) (*place.Cluste
 	if err := cmp.Or(err, refuseUnconfirmed(found, needs)); err != nil {
 		return nil, errors.Join(err, found.Close())
 	}
-	c, err := p.Connect(ctx, adoption, found)
+	c, err := p.Connect(ctx, adoption, found, needs)
 	if err != nil {
 		return nil, err
 	}

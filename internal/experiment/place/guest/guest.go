@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/experiment/load"
 	"github.com/stalemate-io/stalemate/internal/experiment/place"
@@ -107,11 +108,27 @@ type Hosts interface {
 	systems.Site
 	// Others lists the containers or pods that work with the nodes, but are not nodes themselves.
 	Others() []string
+	// Strangers has a sentence for each member that the cluster lists, and that is in none of the hosts.
+	Strangers() []string
 	Warnings() []string
 }
 
+// RefuseIncomplete refuses faults unless the hosts have the whole cluster. A fault could not hit the missing member,
+// and might take the majority from a cluster that it means to leave one.
+func RefuseIncomplete(hosts Hosts, needs place.Needs) error {
+	strangers := hosts.Strangers()
+	preparesFaults := place.HasFault(needs.Faults) || needs.Hardware&systems.Dials != 0
+	if !preparesFaults || len(strangers) == 0 {
+		return nil
+	}
+	return &plan.RefusedError{Err: fmt.Errorf("faults need all members of the cluster: %s", strings.Join(strangers, ". "))}
+}
+
 // Connect returns the cluster in some hosts. If that fails, it closes them.
-func (g Guest) Connect(ctx context.Context, adoption systems.Adoption, found Hosts) (*place.Cluster, error) {
+func (g Guest) Connect(ctx context.Context, adoption systems.Adoption, found Hosts, needs place.Needs) (*place.Cluster, error) {
+	if err := RefuseIncomplete(found, needs); err != nil {
+		return nil, errors.Join(err, found.Close())
+	}
 	hosts := &restartingHosts{Hosts: found, adoption: adoption}
 	running, err := adoption.Connect(ctx, hosts)
 	if err != nil {

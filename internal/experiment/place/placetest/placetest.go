@@ -18,6 +18,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/experiment/plan"
 	"github.com/stalemate-io/stalemate/internal/experiment/run"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
@@ -34,6 +35,7 @@ func Run(t *testing.T, in place.Deployment, settings plan.Settings) {
 	t.Run("describes itself", s.describesItself)
 	t.Run("starts with all abilities of its system", s.startsWithAllAbilities)
 	t.Run("records a run with every fault that it claims", s.recordsARun)
+	t.Run("restarts all nodes at once", func(t *testing.T) { RestartAllNodes(t, in) })
 	t.Run("is usable after an interrupted run", s.isUsableAfterAnInterrupt)
 }
 
@@ -86,6 +88,29 @@ func (s suite) startsWithAllAbilities(t *testing.T) {
 			t.Errorf("the system's ability %s is lost", field.Name)
 		}
 	}
+}
+
+// RestartAllNodes kills all nodes of a place that can do so, and expects them to serve after one restart. They may
+// exit at their first attempt. It returns the warnings of the place.
+func RestartAllNodes(t *testing.T, in place.Deployment) (warnings []string) {
+	faults, err := nemesis.Parse("kill-all", nemesis.Settings{})
+	must(t, err)
+	if site := in.Describe(); site.Kind == systems.Simulator || faults[0].Available(site.Shape) != nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), runTimeout)
+	defer cancel()
+	c, err := in.Start(ctx, place.Needs{Dir: t.TempDir(), Faults: faults, Confirmed: true})
+	must(t, err)
+	defer func() { must(t, c.Close()) }()
+	kill := func(node string) error { return c.Kill(ctx, node) }
+	must(t, errors.Join(background.Map(c.Nodes(), kill)...))
+	must(t, nemesis.RestartNodes(ctx, c.ClusterWithAbilities, c.Nodes()))
+	must(t, c.Died())
+	if c.Warnings == nil {
+		return nil
+	}
+	return c.Warnings()
 }
 
 // claimedFaults returns one fault of each kind that the place's shape allows.

@@ -84,7 +84,7 @@ func (p Deployment) Start(ctx context.Context, needs place.Needs) (*place.Cluste
 	if err != nil {
 		return nil, err
 	}
-	c, err := p.Connect(ctx, adoption, found)
+	c, err := p.Connect(ctx, adoption, found, needs)
 	if err != nil {
 		return nil, err
 	}

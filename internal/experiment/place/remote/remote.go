@@ -32,7 +32,7 @@ func (p Deployment) Describe() plan.Site {
 func (Deployment) Find(context.Context, place.Needs) error { return nil }
 
 // Preview returns lines that say what faults would hit on each host. It changes nothing. It refuses a run that needs
-// kills where the servers could not be started again.
+// kills where the servers could not be started again, and faults in a part of a cluster.
 func (p Deployment) Preview(ctx context.Context, needs place.Needs) (lines []string, err error) {
 	adoption, err := p.Prepare("")
 	if err != nil {
@@ -42,7 +42,8 @@ func (p Deployment) Preview(ctx context.Context, needs place.Needs) (lines []str
 	if err != nil {
 		return nil, err
 	}
-	if needs.Accepts != nil {
+	err = guest.RefuseIncomplete(found, needs)
+	if err == nil && needs.Accepts != nil {
 		shape := p.Describe().Shape
 		shape.WhyUnkillable = found.WhyUnkillable()
 		err = needs.Accepts(shape)
@@ -77,7 +78,7 @@ func (p Deployment) Start(ctx context.Context, needs place.Needs) (*place.Cluste
 	if err != nil {
 		return nil, err
 	}
-	c, err := p.Connect(ctx, adoption, found)
+	c, err := p.Connect(ctx, adoption, found, needs)
 	if err != nil {
 		return nil, err
 	}

@@ -155,7 +155,7 @@ func (s *search) addRoster(c *Cluster) {
 	for _, m := range s.roster {
 		name := m.Container
 		if name == "" {
-			c.Strangers = append(c.Strangers, fmt.Sprintf("%s is in none of the given %ss, and cannot be cut off; name its %[2]s too", describeMember(m), s.fleet.Noun))
+			c.Strangers = append(c.Strangers, fmt.Sprintf("%s is in none of the given %ss; name its %[2]s too", describeMember(m), s.fleet.Noun))
 			continue
 		}
 		for _, address := range m.Addresses {

@@ -109,7 +109,7 @@ func TestTheClusterIsFoundAmongTheHosts(t *testing.T) {
 		{"so is one that the roster lacks", []server{node("a", "a"), {"s", "watcher", map[int]string{200: "sentinel"}}},
 			[]string{"a"}, "nodes [a] others [s]"},
 		{"a member that is not given is a stranger", []server{node("a", "a b")},
-			[]string{"a"}, "member b at b:1 is in none of the given containers, and cannot be cut off"},
+			[]string{"a"}, "member b at b:1 is in none of the given containers; name its container too"},
 		{"one that is not named is cut off, but not asked", []server{node("a", "a b"), node("b", "a b")},
 			[]string{"a"}, "nodes [a] others [b] fronts [] roles [{server [a b]}] b is a member that is not among the nodes"},
 		{"a member has to serve", []server{node("a", "a b"), {"b", "other", map[int]string{7: "broken"}}},

@@ -12,7 +12,7 @@ import (
 // This file has the requests for a helper that runs directly on a host. Unlike a container, a host has other services
 // beside the server under test. So faults hit only the server that Manage chooses, and only the ports that Peer names.
 
-// HostFlag is like RemoteFlag for a helper on a host. Before it ends, it starts a server that it has killed.
+// HostFlag is like RemoteFlag for a helper on a host. Before it ends, it starts the servers that it has ended.
 const HostFlag = "--stalemate-host-helper"
 
 // HostLease is like Lease for such a helper. It leaves time to undo the faults within Lease.
@@ -40,8 +40,13 @@ type Server struct {
 	PID int
 	// Program is a short name such as "etcd" or "java kafka.Kafka". It has no other arguments, since these may be secret.
 	Program string
-	// Unit is the service of systemd that runs this server and nothing else, or empty.
-	Unit     string
+	// Unit is the service of systemd that runs this server and nothing else but its manager, or empty.
+	Unit string
+	// HasStopCommand is set if the unit has an ExecStop, which may end other servers too.
+	HasStopCommand bool
+	// Manager is 0 unless the unit's main process manages the server, as Patroni does. Ports and Outgoing then have
+	// its own too.
+	Manager  int
 	Ports    []int
 	Outgoing []Connection
 }
@@ -96,6 +101,13 @@ func (c *Client) StartServer(ctx context.Context) error {
 func (c *Client) CrashCause(ctx context.Context) (string, error) {
 	a, err := c.sendRequest(ctx, request{Do: doCrashCause})
 	return a.CrashCause, err
+}
+
+// ListEndedNeighbours returns the other servers of the host that have ended since Manage, soon after the server was
+// stopped or started. The helper starts those again that have a unit.
+func (c *Client) ListEndedNeighbours(ctx context.Context) ([]Server, error) {
+	a, err := c.sendRequest(ctx, request{Do: doListEnded})
+	return a.Host.Servers, err
 }
 
 // FollowLog returns what the server at a port logs from now on, also after restarts. Closing the result ends that.

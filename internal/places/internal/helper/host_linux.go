@@ -27,20 +27,26 @@ func (h *handler) serveHost(r request) (a response, err error) {
 	case doRestore:
 		return a, h.restore()
 	}
-	server := h.server.Load()
-	if server == nil {
+	servers := h.servers.Load()
+	if servers == nil {
 		return a, errNoServer
 	}
+	server := servers.main
 	switch r.Do {
 	case doKillServer:
-		err = h.killServer(server)
+		err = servers.change(func() error { return h.killServer(server) })
 	case doStopServer:
 		h.target.thaw()
-		a.TimedOutAfter, err = server.shutDown()
+		err = servers.change(func() (err error) {
+			a.TimedOutAfter, err = server.shutDown()
+			return err
+		})
 	case doStartServer:
-		err = server.start()
+		err = servers.change(server.start)
 	case doCrashCause:
 		a.CrashCause = server.findCrashCause()
+	case doListEnded:
+		a.Host.Servers = servers.listEndedNeighbours()
 	default:
 		err = fmt.Errorf("no request %q", r.Do)
 	}
@@ -54,12 +60,22 @@ func resolve(name string) ([]netip.Addr, error) {
 }
 
 func (h *handler) manage(m Management) error {
-	server, err := manageServer(m)
+	servers, err := manageServers(m)
 	if err != nil {
 		return err
 	}
-	h.server.Store(server)
-	return h.target.choose(server.listProcesses)
+	h.servers.Store(servers)
+	return h.target.choose(servers.main.listProcesses)
+}
+
+// freeze pauses the target, which on a host is the server.
+func (h *handler) freeze() error {
+	if servers := h.servers.Load(); servers != nil {
+		if err := servers.main.errIfHoldsWatchdog(); err != nil {
+			return err
+		}
+	}
+	return h.target.freeze()
 }
 
 // killServer kills the server, also if it is paused. A process can have only one tracer.

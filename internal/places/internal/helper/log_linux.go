@@ -16,11 +16,15 @@ import (
 
 // logCommandFor returns a command that prints what the server at a port logs from now on.
 func logCommandFor(port int) ([]string, error) {
-	server := serverAt(port)
-	if file := logFileOf(server); file != "" {
+	table, err := readSocketTable()
+	if err != nil {
+		return nil, err
+	}
+	server := table.serverAt(port)
+	if file := logFileOf(server.PID); file != "" {
 		return []string{"tail", "-n", "0", "-F", file}, nil
 	}
-	if unit := ownUnitOf(readProcessTree(), server); unit != "" {
+	if unit := table.withOwnUnit(server).Unit; unit != "" {
 		return []string{"journalctl", "--follow", "--lines=0", "--quiet", "--output=cat", "--unit=" + unit}, nil
 	}
 	return nil, errors.New("its server writes to no log file, and is no unit of systemd")

@@ -55,6 +55,7 @@ const (
 	doStopServer  action = "stop-server"
 	doStartServer action = "start-server"
 	doCrashCause  action = "crash-cause"
+	doListEnded   action = "list-ended"
 	doFollowLog   action = "follow-log"
 	doRestore     action = "restore"
 )

@@ -46,9 +46,9 @@ func (standardStreams) Close() error { return nil }
 
 // handler has the state of a helper.
 type handler struct {
-	shaper shaper
-	target targetProcesses
-	server atomic.Pointer[managedServer] // nil except on a host
+	shaper  shaper
+	target  targetProcesses
+	servers atomic.Pointer[hostServers] // nil except on a host
 }
 
 func (h *handler) serveSession(conn io.ReadWriteCloser, config *yamux.Config) error {
@@ -74,8 +74,8 @@ func (h *handler) serveSession(conn io.ReadWriteCloser, config *yamux.Config) er
 func (h *handler) restore() error {
 	err := h.shaper.close()
 	h.target.thaw()
-	if server := h.server.Load(); server != nil {
-		err = errors.Join(err, server.restore())
+	if servers := h.servers.Load(); servers != nil {
+		err = errors.Join(err, servers.restore())
 	}
 	return err
 }
@@ -109,7 +109,7 @@ func (h *handler) serveStream(stream *yamux.Stream) {
 	case doAttach:
 		err = h.target.attach(r.Name)
 	case doFreeze:
-		err = h.target.freeze()
+		err = h.freeze()
 	case doThaw:
 		h.target.thaw()
 	case doKill:

@@ -26,40 +26,33 @@ type control interface {
 const (
 	killTimeout        = 20 * time.Second
 	serverPollInterval = 50 * time.Millisecond
-	// restoreTimeout limits the attempts to bring a server back. One may not be enough: a broker of Kafka exits as long
-	// as its old session with ZooKeeper lasts.
-	restoreTimeout    = time.Minute
-	restoreRetryPause = time.Second
 )
 
-var errRestored = errors.New("the run has ended")
-
-// managedServer is the server of a host that faults hit.
+// managedServer is a server of a host that may be stopped and started.
 type managedServer struct {
-	port int
+	program    string
+	port       int
+	hasManager bool
+	unit       string
 	// isShuttingDown is set while mu is held for a shutdown, which may take minutes. Questions do not wait for that.
 	isShuttingDown atomic.Bool
 
 	mu      sync.Mutex
 	control control
-	// listener is the process that listens at the port, or 0. Its start time tells it from a later one with that number.
+	// listener is the process that listens at the port, or its manager, or 0. Its start time tells it from a later one
+	// with that number.
 	listener, startTime int
-	// isDown is set from a fault until the next start, and isOwed until the server listens again.
-	isDown, isOwed bool
-	crashCause     string // empty unless it has ended by itself
-	isRestored     bool
+	// isDown is set from a stop until the next start, and wasStopped for good.
+	isDown, wasStopped bool
+	crashCause         string // empty unless it has ended by itself
 }
 
-func manageServer(m Management) (*managedServer, error) {
-	s := &managedServer{port: m.Port, control: &commandControl{Management: m}}
-	s.findListener()
-	if s.listener == 0 {
-		return nil, fmt.Errorf("no process listens at port %d", m.Port)
+func newManagedServer(server Server, port int, how control) *managedServer {
+	listener := cmp.Or(server.Manager, server.PID)
+	return &managedServer{
+		program: server.Program, port: port, hasManager: server.Manager != 0, unit: server.Unit,
+		control: how, listener: listener, startTime: statNumber(listener, startTimeField),
 	}
-	if unit := ownUnitOf(readProcessTree(), s.listener); unit != "" {
-		s.control = &unitControl{unit: unit}
-	}
-	return s, nil
 }
 
 // findListener brings listener up to date. It notes a crash also if a supervisor has already replaced the process.
@@ -70,9 +63,20 @@ func (s *managedServer) findListener() {
 		}
 		s.crashCause = "its process has ended"
 	}
-	s.listener = serverAt(s.port)
+	table, _ := readSocketTable() // Survey has shown that it works
+	s.listener = table.serverAt(s.port).PID
+	if s.hasManager && s.listener != 0 { // which restarts the server to change its role, and that is no crash
+		s.listener = mainProcessOf(s.unit)
+	}
 	s.startTime = statNumber(s.listener, startTimeField)
-	s.isOwed = s.isOwed && s.listener == 0
+}
+
+// errIfHoldsWatchdog refuses a pause or a kill that would reboot the host. Patroni arms a watchdog while it leads.
+func (s *managedServer) errIfHoldsWatchdog() error {
+	if s.hasManager && hasFileOpen(mainProcessOf(s.unit), watchdogDevices) {
+		return errHoldsWatchdog
+	}
+	return nil
 }
 
 // processLister returns a function that lists the server's processes, and that needs no lock.
@@ -114,8 +118,8 @@ func (s *managedServer) findCrashCause() string {
 func (s *managedServer) kill(isFrozen bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.isRestored {
-		return errRestored
+	if err := s.errIfHoldsWatchdog(); err != nil {
+		return err
 	}
 	list := s.processLister()
 	if !isFrozen {
@@ -137,9 +141,6 @@ func (s *managedServer) kill(isFrozen bool) error {
 func (s *managedServer) shutDown() (timedOutAfter time.Duration, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.isRestored {
-		return 0, errRestored
-	}
 	s.findListener()
 	if err := s.control.beginStop(); err != nil {
 		return 0, err
@@ -153,7 +154,7 @@ func (s *managedServer) shutDown() (timedOutAfter time.Duration, err error) {
 
 func (s *managedServer) noteStop() {
 	s.isDown = true
-	s.isOwed = true
+	s.wasStopped = true
 	s.listener = 0
 }
 
@@ -175,29 +176,22 @@ func (s *managedServer) startUnlessRunning() error {
 	return nil
 }
 
-// restore returns once a server that a fault has ended listens again. No fault is accepted after it.
-func (s *managedServer) restore() (err error) {
+// revive starts a server that we have stopped, unless it runs or is starting. It returns an error until that listens.
+func (s *managedServer) revive() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.isRestored = true
-	for end := time.Now().Add(restoreTimeout); ; time.Sleep(serverPollInterval) {
-		s.findListener()
-		if !s.isOwed {
-			return nil
-		}
-		if time.Now().After(end) {
-			return errors.Join(fmt.Errorf("the server does not listen at port %d, although it was started again", s.port), err)
-		}
-		if s.isDown {
-			err = s.startUnlessRunning()
-		} else if failure := s.control.errIfStartFailed(); failure != nil {
-			s.isDown = true
-			err = failure
-		}
-		if s.isDown {
-			time.Sleep(restoreRetryPause)
-		}
+	if !s.wasStopped {
+		return nil
 	}
+	s.findListener()
+	if s.listener != 0 {
+		return nil
+	}
+	failure := s.control.errIfStartFailed()
+	if s.isDown || failure != nil {
+		failure = cmp.Or(s.startUnlessRunning(), failure)
+	}
+	return errors.Join(fmt.Errorf("%s does not listen at port %d, although it was started again", s.program, s.port), failure)
 }
 
 func killAll(processes []int) {

@@ -80,35 +80,51 @@ func socketHolders() map[uint32][]int {
 	return holders
 }
 
+// socketTable has the processes of this host and their sockets at one time.
+type socketTable struct {
+	tree    processTree
+	sockets []socket
+	holders map[uint32][]int // see socketHolders
+}
+
+func readSocketTable() (socketTable, error) {
+	sockets, err := listSockets()
+	return socketTable{tree: readProcessTree(), sockets: sockets, holders: socketHolders()}, err
+}
+
 // listServers returns the servers of this host without their units. It leaves out the first process and sshd, and
 // anything else that this helper descends from.
-func listServers(tree processTree) ([]Server, error) {
-	sockets, err := listSockets()
-	if err != nil {
-		return nil, err
-	}
-	holders := socketHolders()
+func (t socketTable) listServers() (servers []Server) {
 	var listeners []int
-	for _, s := range sockets {
-		for _, process := range holders[s.inode] {
-			if s.state == netlink.TCP_LISTEN && process != 1 && !tree.isInFamily(os.Getpid(), process) {
+	for _, s := range t.sockets {
+		for _, process := range t.holders[s.inode] {
+			if s.state == netlink.TCP_LISTEN && process != 1 && !t.tree.isInFamily(os.Getpid(), process) {
 				listeners = append(listeners, process)
 			}
 		}
 	}
 	slices.Sort(listeners)
-	var servers []Server
-	for _, root := range slices.Compact(slices.Clone(listeners)) {
-		isOfServer := func(process int) bool { return tree.isInFamily(process, root) }
-		isWorker := slices.ContainsFunc(sockets, func(s socket) bool {
-			return s.state == netlink.TCP_LISTEN && slices.Contains(holders[s.inode], root) && inheritedFromParent(tree, root, holders[s.inode])
+	for _, root := range slices.Compact(listeners) {
+		isWorker := slices.ContainsFunc(t.sockets, func(s socket) bool {
+			return s.state == netlink.TCP_LISTEN && slices.Contains(t.holders[s.inode], root) && inheritedFromParent(t.tree, root, t.holders[s.inode])
 		})
 		if !isWorker {
-			own := slices.DeleteFunc(slices.Clone(sockets), func(s socket) bool { return !slices.ContainsFunc(holders[s.inode], isOfServer) })
-			servers = append(servers, describeServer(root, own, holders))
+			servers = append(servers, t.describeFamily(root))
 		}
 	}
-	return servers, nil
+	return servers
+}
+
+// describeFamily describes a process and its descendants as a server.
+func (t socketTable) describeFamily(root int) Server {
+	isOfServer := func(process int) bool { return t.tree.isInFamily(process, root) }
+	own := xslices.Filter(t.sockets, func(s socket) bool { return slices.ContainsFunc(t.holders[s.inode], isOfServer) })
+	return describeServer(root, own, t.holders)
+}
+
+func listServersWithUnits() ([]Server, error) {
+	table, err := readSocketTable()
+	return table.withManagers(xslices.ConvertAll(table.listServers(), table.withOwnUnit)), err
 }
 
 // inheritedFromParent reports whether a process shares a socket with its parent. That does not count if the parent is
@@ -141,13 +157,9 @@ func describeServer(root int, sockets []socket, holders map[uint32][]int) Server
 	return server
 }
 
-// serverAt returns the process of the server that listens at a port, or 0.
-func serverAt(port int) int {
-	servers, _ := listServers(readProcessTree()) // Survey has shown that it works
-	if i := slices.IndexFunc(servers, func(s Server) bool { return slices.Contains(s.Ports, port) }); i >= 0 {
-		return servers[i].PID
-	}
-	return 0
+// serverAt returns the server that listens at a port, without its unit. Its PID is 0 if there is none.
+func (t socketTable) serverAt(port int) Server {
+	return xslices.Find(t.listServers(), func(s Server) bool { return slices.Contains(s.Ports, port) })
 }
 
 // javaClass matches an argument such as kafka.Kafka.
@@ -178,7 +190,7 @@ func listOwnersPrograms(tree processTree) map[int][]string {
 		}
 	}
 	byPort := map[int][]string{}
-	sockets, _ := listSockets() // listServers reports the error
+	sockets, _ := listSockets() // listServersWithUnits reports the error
 	for _, s := range sockets {
 		if s.state == netlink.TCP_LISTEN {
 			byPort[int(s.near.Port())] = byUser[s.user]
@@ -190,11 +202,7 @@ func listOwnersPrograms(tree processTree) map[int][]string {
 func surveyHost() (Host, error) {
 	name, nameErr := os.Hostname()
 	addresses, addressErr := ownAddresses()
-	tree := readProcessTree()
-	servers, err := listServers(tree)
-	for i := range servers {
-		servers[i].Unit = ownUnitOf(tree, servers[i].PID)
-	}
+	servers, err := listServersWithUnits()
 	addresses = slices.DeleteFunc(addresses, func(a netip.Addr) bool { return !a.IsGlobalUnicast() })
-	return Host{Name: name, Addresses: addresses, Servers: servers, OwnersPrograms: listOwnersPrograms(tree)}, cmp.Or(nameErr, addressErr, err)
+	return Host{Name: name, Addresses: addresses, Servers: servers, OwnersPrograms: listOwnersPrograms(readProcessTree())}, cmp.Or(nameErr, addressErr, err)
 }

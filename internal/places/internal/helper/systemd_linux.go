@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -33,28 +34,44 @@ func (tree processTree) processesOfUnit(unit string) []int {
 }
 
 // wrappers are the programs that may run a server within its own unit.
-var wrappers = []string{"sh", "bash", "dash", "busybox", "su", "runuser", "sudo", "patroni"}
+var wrappers = []string{"sh", "bash", "dash", "busybox", "su", "runuser", "sudo"}
 
-// ownUnitOf returns the unit that runs a server and nothing else, if systemctl can start that again. A server that
-// somebody has started by hand may be in the unit of sshd or cron, which a fault must never stop.
-func ownUnitOf(tree processTree, server int) string {
-	unit := unitOf(server)
-	if unit == "" {
-		return ""
+// withOwnUnit adds the unit that runs a server and nothing else but its manager, if systemctl can start that again. A
+// server that somebody has started by hand may be in the unit of sshd or cron, which a fault must never stop.
+func (t socketTable) withOwnUnit(server Server) Server {
+	unit := unitOf(server.PID)
+	// systemd forgets a transient unit when that stops.
+	if unit == "" || unitProperty(unit, "LoadState") != "loaded" || unitProperty(unit, "Transient") == "yes" {
+		return server
 	}
+	if !t.tree.isAloneIn(unit, server.PID) {
+		server.Manager = t.managerOf(server.PID, unit)
+		if server.Manager == 0 {
+			return server
+		}
+	}
+	server.Unit = unit
+	server.HasStopCommand = unitProperty(unit, "ExecStop") != ""
+	return server
+}
+
+// isAloneIn reports whether a unit has only a server and its wrappers.
+func (tree processTree) isAloneIn(unit string, server int) bool {
 	for _, process := range tree.processesOfUnit(unit) {
 		program, _ := os.Readlink(fmt.Sprintf("/proc/%d/exe", process))
 		isWrapper := slices.Contains(wrappers, filepath.Base(program)) || slices.Contains(wrappers, commandName(process))
 		wrapsServer := isWrapper && tree.isInFamily(server, process)
 		if !wrapsServer && !tree.isInFamily(process, server) {
-			return ""
+			return false
 		}
 	}
-	// systemd forgets a transient unit when that stops.
-	if unitProperty(unit, "LoadState") != "loaded" || unitProperty(unit, "Transient") == "yes" {
-		return ""
-	}
-	return unit
+	return true
+}
+
+// mainProcessOf returns 0 if a unit has none.
+func mainProcessOf(unit string) int {
+	process, _ := strconv.Atoi(unitProperty(unit, "MainPID"))
+	return process
 }
 
 func systemctl(args ...string) (output string, err error) {
@@ -80,6 +97,8 @@ type unitControl struct {
 	unit string
 	// bound are the units that systemd has stopped together with it, because of their setting BindsTo.
 	bound []string
+	// startsAlone keeps a start from bringing up the units that this one requires, which a fault may have stopped.
+	startsAlone bool
 }
 
 func (u *unitControl) listProcesses(int) []int { return readProcessTree().processesOfUnit(u.unit) }
@@ -110,10 +129,20 @@ func (u *unitControl) shutDown(int) (timedOutAfter time.Duration, err error) {
 }
 
 func (u *unitControl) start() error {
+	// A start does nothing to a unit that is still active without its server.
+	if u.errIfStartFailed() != nil {
+		if err := u.awaitStop(); err != nil {
+			return err
+		}
+	}
 	// This resets the count of starts, whose limit a few kills would exceed. It fails for a unit that is not loaded.
 	_, _ = systemctl("reset-failed", "--", u.unit)
 	// A server may report that it is ready only once a majority runs.
-	_, err := systemctl(append([]string{"start", "--no-block", "--", u.unit}, u.bound...)...)
+	command := []string{"start", "--no-block"}
+	if u.startsAlone {
+		command = append(command, onlyThisUnit)
+	}
+	_, err := systemctl(slices.Concat(command, []string{"--", u.unit}, u.bound)...)
 	if err == nil {
 		u.bound = nil
 	}
@@ -122,8 +151,14 @@ func (u *unitControl) start() error {
 
 func (u *unitControl) errIfStartFailed() error {
 	hasJob := !slices.Contains([]string{"", "0"}, unitProperty(u.unit, "Job"))
-	if hasJob || slices.Contains([]string{"active", "activating"}, unitProperty(u.unit, "ActiveState")) {
+	state := unitProperty(u.unit, "ActiveState")
+	switch {
+	case hasJob || state == "activating":
 		return nil
+	case state != "active":
+		return fmt.Errorf("%s has ended with the result %s", u.unit, unitProperty(u.unit, "Result"))
+	case len(u.listProcesses(0)) == 0: // RemainAfterExit keeps it active, which systemd sets for init scripts
+		return fmt.Errorf("%s has no process left", u.unit)
 	}
-	return fmt.Errorf("%s has ended with the result %s", u.unit, unitProperty(u.unit, "Result"))
+	return nil
 }
