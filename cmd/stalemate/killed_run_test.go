@@ -159,7 +159,7 @@ func TestFoldersOfRunsThatCannotBeCompleted(t *testing.T) {
 		files map[string]string
 		want  string
 	}{
-		{"nothing was recorded", nil, runs.HistoryFile},
+		{"nothing was recorded", nil, "stopped before it had saved a history"},
 		{"nobody knows when it began", map[string]string{runfolder.ClientsFile: "{}\n"}, folder.BeginningFile},
 		{"the beginning says nothing", map[string]string{runfolder.ClientsFile: "{}\n", folder.BeginningFile: "{}\n"}, "there is no start"},
 		{

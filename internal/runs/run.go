@@ -134,11 +134,23 @@ func (r *Run) CreateHistory() (*os.File, error) {
 // History reads the run's history.
 func (r *Run) History() (*histories.History, error) {
 	h, err := histories.ReadFile(r.Path(HistoryFile), r.Info.ReadOptions())
-	if errors.Is(err, fs.ErrNotExist) && r.Info.Outcome == Broken {
+	if !errors.Is(err, fs.ErrNotExist) || r.Info.Outcome == Finished {
+		return h, err
+	}
+	if r.Info.Outcome == Broken {
 		return nil, fmt.Errorf("the run failed before clients started: %s", r.Info.Error)
 	}
-	return h, err
+	return nil, &StoppedError{err}
 }
+
+// StoppedError says that a run has no history, because it was interrupted or killed, or has not got that far yet.
+type StoppedError struct{ Err error }
+
+func (e *StoppedError) Error() string {
+	return "the run was stopped before it had saved a history, so there is nothing to check"
+}
+
+func (e *StoppedError) Unwrap() error { return e.Err }
 
 // Log reads what the system of the run recorded. The error is fs.ErrNotExist if that was
 // not kept.

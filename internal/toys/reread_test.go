@@ -13,7 +13,7 @@ func TestReadingAgainOnlyAddsToWhatClientsSaw(t *testing.T) {
 	for _, workload := range []string{Leadership, Data} {
 		answersWith := func(rereadAfter time.Duration) []histories.Event {
 			trial := Trial{Config: NewKraft().Simulated(), Workload: workload, Warmup: 6 * time.Second, Load: time.Second, RereadAfter: rereadAfter}
-			o, err := trial.Simulate()
+			o, err := trial.Simulate(t.Context())
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -72,7 +72,7 @@ func Promises(system string) map[string]verdicts.Level {
 
 // Run runs the trial and checks its history. If Trace is set, anomalies have causes.
 func (t Trial) Run(ctx context.Context) (*Outcome, error) {
-	o, err := t.Simulate()
+	o, err := t.Simulate(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -83,8 +83,9 @@ func (t Trial) Run(ctx context.Context) (*Outcome, error) {
 	return o, nil
 }
 
-// Simulate is like Run, but does not check the history. The outcome has no Verdict.
-func (t Trial) Simulate() (*Outcome, error) {
+// Simulate is like Run, but does not check the history. The outcome has no Verdict. If ctx is done
+// before the end, it returns that error.
+func (t Trial) Simulate(ctx context.Context) (*Outcome, error) {
 	k, err := New(t.Config)
 	if err != nil {
 		return nil, err
@@ -102,13 +103,16 @@ func (t Trial) Simulate() (*Outcome, error) {
 	if err := k.Schedule(o.Faults, heal); err != nil {
 		return nil, err
 	}
-	k.Run(heal + t.Settle + finalReadsPeriod)
+	k.runUnlessDone(ctx, heal+t.Settle+finalReadsPeriod)
 	if t.RereadAfter > 0 {
-		k.Run(heal + t.RereadAfter)
+		k.runUnlessDone(ctx, heal+t.RereadAfter)
 		if err := readAgain(); err != nil {
 			return nil, err
 		}
-		k.Run(k.Now() + finalReadsPeriod)
+		k.runUnlessDone(ctx, k.Now()+finalReadsPeriod)
+	}
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
 	}
 	o.Simulated = k.Now()
 	o.Broken, o.Trace = k.Broken(), k.Trace()
@@ -122,6 +126,14 @@ func (t Trial) Simulate() (*Outcome, error) {
 		o.Events = withPartitionLeaders(o.Events, o.Truth)
 	}
 	return o, nil
+}
+
+// runUnlessDone is like Run, but returns early if ctx is done. Running in slices does not change what happens.
+func (k *Cluster) runUnlessDone(ctx context.Context, until time.Duration) {
+	const slice = 100 * time.Millisecond
+	for k.Now() < until && ctx.Err() == nil {
+		k.Run(min(until, k.Now()+slice))
+	}
 }
 
 // Explain sets the causes of a verdict's anomalies. v is a verdict on the history of o.

@@ -72,6 +72,8 @@ func resultCode(r *judge.Result) int {
 		return ExitUndecided
 	case errors.Is(r.Err, checker.ErrNothingChecked), errors.Is(r.Err, judge.ErrUnreadable), errors.As(r.Err, &unfinished):
 		return ExitFailed
+	case errors.As(r.Err, new(*runs.StoppedError)):
+		return ExitFailed
 	case r.Err != nil:
 		return ExitUsage
 	case r.RunErr != nil:

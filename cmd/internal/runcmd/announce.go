@@ -51,3 +51,17 @@ func announce(c *cobra.Command, x experiment.Experiment, o judge.Options, of exp
 	}
 	return cli.ExitWith(final.ExitCode, nil)
 }
+
+// simulateAndAnnounce does a run in the simulator. That has nothing to heal, and its seed repeats it. So an
+// interrupt ends the command at once, even while a long history is being checked or drawn.
+func simulateAndAnnounce(c *cobra.Command, x experiment.Experiment, o judge.Options, asJSON bool) error {
+	ctx := c.Context()
+	_, err := cli.UnlessInterrupted(ctx, func() (experiment.Result, error) {
+		r, err := Conduct(ctx, cli.NewProgress(c.ErrOrStderr()), x)
+		if ctx.Err() != nil {
+			return r, cli.InterruptionError(ctx)
+		}
+		return r, announce(c, x, o, r, err, asJSON)
+	})
+	return err
+}

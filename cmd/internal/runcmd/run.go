@@ -50,7 +50,8 @@ FILE.yaml describes your own system, and "stalemate init" creates one. Like a
 Makefile, it contains commands that are executed, so only run files you trust.
 
 Press Ctrl-C once to stop the clients, heal all faults and check what was
-recorded. Press it twice to kill everything at once.`,
+recorded. Press it twice to kill everything at once. A simulation stops at once,
+without a result.`,
 		Example: `  stalemate run zookeeper
   stalemate run kafka --compose compose.yml
   stalemate run etcd --on connect --addr etcd1:2379,etcd2:2379,etcd3:2379
@@ -152,6 +153,9 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 			}
 			if err := confirmHarm(c, x); err != nil {
 				return err
+			}
+			if x.Place == systems.Simulator {
+				return simulateAndAnnounce(c, *x, o, asJSON)
 			}
 			r, err := Conduct(c.Context(), cli.NewProgress(c.ErrOrStderr()), *x)
 			return announce(c, *x, o, r, err, asJSON)

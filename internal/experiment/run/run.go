@@ -192,6 +192,9 @@ func (r *activeRun) startAndRun(ctx context.Context, needs place.Needs) (outcome
 	}
 	if r.cluster.Simulate != nil {
 		r.result.OffsetsBehind, err = r.cluster.Simulate(ctx, r.Plan, r.run)
+		if err != nil && errors.Is(err, ctx.Err()) {
+			return runs.Interrupted, nil
+		}
 		return runs.Finished, err
 	}
 	if r.watch.Started != nil {

@@ -99,19 +99,18 @@ type trialOptions struct {
 // playTrial simulates a plan. The length of the load is fixed before a simulation begins. So if faults were held for
 // longer than that allowed, it simulates again with a longer load, which repeats everything up to the old end.
 func playTrial(ctx context.Context, p *plan.Plan, o trialOptions) (playedTrial, error) {
-	for overtime := time.Duration(0); ctx.Err() == nil; {
+	for overtime := time.Duration(0); ; {
 		player := newPlayer(p)
 		trial := newTrial(p, player)
 		trial.Trace = o.trace
 		trial.RereadAfter = o.rereadAfter
 		trial.Load += overtime
-		outcome, err := trial.Simulate()
+		outcome, err := trial.Simulate(ctx)
 		if err != nil || player.Overtime <= overtime {
 			return playedTrial{trial: trial, player: player, outcome: outcome}, errors.Join(player.Err, err)
 		}
 		overtime = max(player.Overtime, 2*overtime)
 	}
-	return playedTrial{}, ctx.Err()
 }
 
 // Simulation is a finished run that has not been stored.
@@ -145,9 +144,10 @@ func Simulate(ctx context.Context, p *plan.Plan, info runs.Info) (Simulation, er
 	}, nil
 }
 
-// runSimulation simulates a plan, and stores the result in the folder of a run.
+// runSimulation simulates a plan, and stores the result in the folder of a run. If ctx is done first, it stores
+// nothing, because a history is only complete with what the system has committed by its end.
 func runSimulation(ctx context.Context, p *plan.Plan, run *runs.Run, say func(string)) (behind map[string]int64, err error) {
-	s, err := Simulate(context.WithoutCancel(ctx), p, run.Info) // a history is stored whole or not at all
+	s, err := Simulate(ctx, p, run.Info)
 	if err != nil {
 		return nil, err
 	}
