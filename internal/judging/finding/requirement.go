@@ -56,6 +56,8 @@ func (f *Finding) breaksLevel(requirement *policy.Finding, r *policy.Ruling) boo
 		return kind.Breaks(level)
 	case f.Kind == Loss: // a lost write concerns every path
 		return level.Implies(verdicts.OrderedLag) || level.Implies(verdicts.Eventual) || level.Implies(verdicts.AtLeastOnce)
+	case f.Proof == nil && len(requirement.AllowedKinds) > 0: // it may be one of the allowed anomalies
+		return false
 	case !f.isOnPathOf(requirement):
 		return false
 	}
