@@ -135,8 +135,8 @@ func TestNamedOutputsAreReplacedAgainAndAgain(t *testing.T) {
 		expectOutcome(t, "check h.jsonl --report json="+os.DevNull+" --report junit="+os.DevNull, exitViolated, "FAIL")
 		expectOutcome(t, "check histories --report json=histories/a --report junit=histories/b --report sarif=histories/c "+
 			"--report html=histories/d --report svg=histories/e", exitViolated, "FAIL")
-		expectOutcome(t, "check store/latest --report html=store/latest/report.html --report markdown=store/latest/summary.md", exitHolds, "PASS")
-		expectOutcome(t, "diff baseline store/latest --report markdown=baseline/diff.md --report json=store/latest/diff.json", exitHolds, "the same")
+		expectOutcome(t, briefRun+"--report html=store/latest/report.html --report markdown=store/latest/summary.md", exitHolds, "PASS")
+		expectOutcome(t, "diff baseline store/latest --report markdown=baseline/diff.md", exitHolds, "the same")
 		expectOutcome(t, "convert h.jsonl -o b.jsonl", exitHolds, "")
 		out, code := stalemate(t, "", "check", "logs", "--report", "json=logs/a", "--report", "junit=logs/b", "--report", "markdown=logs/c")
 		if code == exitUsage || code == exitFailed {
@@ -170,20 +170,39 @@ func TestAFileThatNobodyNamedIsReplacedOnlyIfItIsOurs(t *testing.T) {
 		expectOutcome(t, "report store/latest"+allFormats, exitHolds, "report.md")
 	}
 	expectNoChange(t, "report verdict.json --format json", exitUsage, "is an input")
-	write(t, "store/latest", "report.md", fileIn(t, "store/latest", "report.md")+"My own notes.\n")
-	expectNoChange(t, "report store/latest"+allFormats, exitUsage, "report.md already exists")
+	write(t, ".", "report.md", fileIn(t, ".", "report.md")+"My own notes.\n")
+	expectNoChange(t, "report h.jsonl"+allFormats, exitUsage, "report.md already exists")
 
 	write(t, "store", "troubles.html", "mine")
 	expectNoChange(t, "demo", exitUsage, "troubles.html already exists")
 }
 
 func TestThePagesOfEarlierReleasesAreOurs(t *testing.T) {
-	t.Parallel()
 	run := copyOfRun(t, "testdata/stored/b33a7ff/kraft")
 	old := fileIn(t, run, "report.html")
+	t.Chdir(t.TempDir())
+	write(t, ".", "report.html", old)
 	expectOutcome(t, "report "+run, exitHolds, "report.html")
-	if fileIn(t, run, "report.html") == old {
-		t.Error("the page was not replaced")
+	if fileIn(t, ".", "report.html") == old || fileIn(t, run, "report.html") != old {
+		t.Error("expected a new page in the working directory, and the old one in the run")
+	}
+}
+
+func TestNoOutputReplacesWhatComposeOrKubectlRead(t *testing.T) {
+	enterFolderWithInputs(t)
+	for name, text := range map[string]string{
+		".env": "A=1\n", "own/.env": "B=2\n", "own/compose.override.yml": "services: {}\n", "own/app.env": "C=3\n",
+		"own/compose.yml": "services: {zk: {image: zookeeper, env_file: app.env}}\n",
+		"first.conf":      "kind: Config\n", "second.conf": "users: [{user: {client-key: own/key.pem}}]\n", "own/key.pem": "key",
+	} {
+		write(t, ".", name, text)
+	}
+	t.Setenv("KUBECONFIG", "first.conf"+string(os.PathListSeparator)+"second.conf")
+	for _, input := range []string{".env", "own/.env", "own/compose.override.yml", "own/app.env"} {
+		expectNoChange(t, "run zookeeper --compose own/compose.yml --report junit="+input, exitUsage, "write to another file")
+	}
+	for _, input := range []string{"first.conf", "second.conf", "own/key.pem"} {
+		expectNoChange(t, "run zookeeper --pods app=zk --report junit="+input, exitUsage, "write to another file")
 	}
 }
 

@@ -44,6 +44,7 @@ func hostileRun(t *testing.T) *runs.Run {
 {"time":6010000000,"process":2,"type":"ok","f":"read","key":"k@","value":"1@"}
 {"time":7000000000,"process":1,"type":"invoke","f":"read","key":"k@","node":"2@","path":"@"}
 {"time":7010000000,"process":1,"type":"fail","f":"read","key":"k@","error":"@"}
+{"end":true,"events":16}
 `, "@", string(quoted[1:len(quoted)-1]))
 	run, err := runs.Create(filepath.Join(t.TempDir(), hostileName), runs.Info{
 		Name: "run", System: hostileName, Deployment: hostileName, Model: "register", Settings: map[string]string{hostileName: hostileName},

@@ -71,22 +71,10 @@ func TestARunKeepsAnAllowanceThatHasExpiredSince(t *testing.T) {
 	expectOutcome(t, "check store/latest --policy p.yaml", exitViolated, "its own answer remains PASS")
 }
 
-func TestACorrectedAnswerReachesTheReportsOfItsRun(t *testing.T) {
-	t.Chdir(t.TempDir())
-	expectOutcome(t, deposingRun, exitHolds, "PASS")
-	replaceInFile(t, "store/latest", runs.InfoFile, `"leader": "ordered-lag"`, `"leader": "linearizable"`)
-	expectOutcome(t, "check store/latest", exitViolated, "the stored answer was PASS; this check replaces it")
-	for file, want := range map[string]verdicts.Answer{"report.html": verdicts.Violated, runs.VerdictFile: verdicts.Violated, "verdict.former.json": verdicts.Holds} {
-		if got := firstAnswerIn(fileIn(t, "store/latest", file)); got != want {
-			t.Errorf("%s: expected %s, found %s", file, want, got)
-		}
-	}
-}
-
 func TestTheFinalAnswerOfAnEarlierReleaseStands(t *testing.T) {
-	t.Parallel()
-	const old = "testdata/stored/f523b8e/fail-on"
+	old := copyOfRun(t, "testdata/stored/f523b8e/fail-on")
 	run := copyOfRun(t, old)
+	t.Chdir(t.TempDir())
 	expectOutcome(t, "check "+run, exitViolated, "required and broken: no stale-leader reads")
 	expectOutcome(t, "check "+run+" --policy none", exitHolds, "its own answer remains FAIL")
 	expectOutcome(t, "report "+run+" --format json,junit,sarif,html,markdown,svg", exitHolds, "this is the stored answer")

@@ -85,6 +85,8 @@ type Info struct {
 	HoldsFaults bool `json:"holds_faults,omitempty"`
 	// WritesInAnswers is set if the answer to a write in the history has what was written, whatever was requested.
 	WritesInAnswers bool `json:"writes_in_answers,omitempty"`
+	// LoggedWrites is how many writes the run has saved in its LogFile.
+	LoggedWrites int `json:"logged_writes,omitempty"`
 	// VerdictOutdated is set if the verdict in the run's folder must not be reused without a new check.
 	VerdictOutdated bool `json:"verdict_outdated,omitempty"`
 }

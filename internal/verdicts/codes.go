@@ -31,7 +31,7 @@ const (
 	CodeInternalError Code = "internal-error"
 	// CodeUncheckedWork means that the events "works" were ignored, because the history also has operations.
 	CodeUncheckedWork Code = "unchecked-work"
-	// CodeFilesUnread means that a file that may be a history was not read, or that a failing run has lost a file.
+	// CodeFilesUnread means that a file that may be a history was not read, or that a run has lost a file or its end.
 	CodeFilesUnread Code = "files-unread"
 	// CodeUnsettled means that the nodes did not agree again in time, or that an election ended without a leader.
 	CodeUnsettled Code = "unsettled"

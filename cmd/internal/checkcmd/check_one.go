@@ -127,9 +127,7 @@ func (all *inputs) readWriteLog(name string) (*histories.Log, error) {
 	return histories.ReadLog(text.Plaintext, text.Name)
 }
 
-// judgeRun checks a run. If that changes the answer that is stored in the run's folder, the reports
-// in the folder are rewritten to match. In the result, the field "again" has the command that
-// repeats this check.
+// judgeRun checks a run again.
 func (f *checkFlags) judgeRun(in *inputs, s source, o judge.Options, parse convert.Options) *cli.Reported {
 	subject := s.subject()
 	var err error
@@ -141,13 +139,7 @@ func (f *checkFlags) judgeRun(in *inputs, s source, o judge.Options, parse conve
 	}
 	defer cli.LimitMemory(o.Check)()
 	defer cli.UseDefaultGCUnlessLarge(subject.History)()
-	r := &cli.Reported{Result: judge.Again(in.Context(), subject, o), Again: f.again(s.Name)}
-	if r.Revised {
-		if err := cli.RewriteReports(in.c, subject.Run); err != nil {
-			r.Notice += "; not all of the run's reports could be corrected: " + err.Error()
-		}
-	}
-	return r
+	return &cli.Reported{Result: judge.Again(in.Context(), subject, o), Again: f.again(s.Name)}
 }
 
 // openRun opens the folder of a run. A run records how its history is to be read, so the flags for

@@ -23,17 +23,18 @@ func NewReport() *cobra.Command {
 		Short: "Write a report of a run or a history, as HTML or for a pipeline",
 		Long: `report writes the result of a check to a file, for people or for other tools.
 
-  stalemate report store/latest              an HTML page in the run's folder
-  stalemate report history.jsonl -o out.md   Markdown, as the name says
+  stalemate report store/latest --format junit   junit.xml in the run's folder
+  stalemate report history.jsonl -o out.md       Markdown, as the name says
 
 Without --format, the ending of the name after -o chooses the format. With any
 other ending, or without -o, it is HTML. The formats and their usual files are:
 
 ` + cli.FormatTable() + `
-Without -o, a run's reports go to its folder. They go to the working directory
-for a history, and for a run whose result is changed by the flags. There they
-replace only earlier reports. "-o -" writes to standard output, and "-" reads a
-history from standard input.
+Without -o, a run's reports go to its folder, where they never replace a file.
+They go to the working directory if the folder has a different report of that
+name, if the result differs from the run's, and for a history. There they
+replace only earlier reports. report prints each path. "-o -" writes to standard
+output, and "-" reads a history from standard input.
 
 For a history, report takes the same options as "stalemate check". For a run, it
 uses the stored result. It checks the run first if there is none, or if
@@ -79,40 +80,60 @@ func (f *checkFlags) reportOf(c *cobra.Command, name string, formats []string, o
 			return err
 		}
 	}
-	checkPlaces := func(r *cli.Reported) error {
-		if out != "" {
-			return nil
-		}
-		return checkUsualPlaces(c, r, formats)
-	}
-	r, err := f.reportedArgument(c, name, checkPlaces)
+	r, err := f.reportedArgument(c, name, formats, out)
 	if err != nil {
 		return err
 	}
+	if out == "" {
+		return writeToUsualPlaces(c, r, formats)
+	}
+	if err := r.WriteTo(c, cli.ReportFormats[formats[0]], out); err != nil {
+		return cli.ExitWith(cli.ExitFailed, err)
+	}
+	cli.ReportTarget{Format: formats[0], File: out}.WarnOfMisleadingName(c)
+	return nil
+}
+
+// writeToUsualPlaces writes nothing if one of the reports has no place. One that fails for another reason does
+// not prevent the others.
+func writeToUsualPlaces(c *cobra.Command, r *cli.Reported, formats []string) error {
+	type report struct {
+		format, path string
+		content      []byte
+	}
+	var all []report
 	var failed error
-	for _, name := range formats {
-		if err := r.WriteTo(c, cli.ReportFormats[name], out); err != nil {
+	for _, format := range formats {
+		content, err := cli.ReportFormats[format].Of([]*cli.Reported{r})
+		if err != nil {
 			failed = errors.Join(failed, err)
 			continue
 		}
-		cli.ReportTarget{Format: name, File: out}.WarnOfMisleadingName(c)
+		path, err := r.UsualPlace(c, cli.ReportFormats[format], content)
+		if err != nil {
+			return err
+		}
+		all = append(all, report{format: format, path: path, content: content})
+	}
+	for _, one := range all {
+		failed = errors.Join(failed, cli.ReportFormats[one.format].WriteToUsualPlace(c, one.path, one.content))
 	}
 	return cli.ExitOnError(cli.ExitFailed, failed)
 }
 
-// checkUsualPlaces returns an error if one of the reports would replace a file that is not an earlier report.
-func checkUsualPlaces(c *cobra.Command, r *cli.Reported, formats []string) error {
+// checkWorkingDirectory returns an error if one of the reports would replace a file that is not an earlier report.
+func checkWorkingDirectory(c *cobra.Command, formats []string) error {
 	for _, name := range formats {
-		if err := r.CheckUsualPlace(c, cli.ReportFormats[name]); err != nil {
+		if err := cli.ReportFormats[name].CheckWorkingDirectory(c); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// reportedArgument returns the one run or history that an argument stands for, with its verdict.
-// It calls checkPlaces as soon as it is known where the reports go, which for a run depends on the result.
-func (f *checkFlags) reportedArgument(c *cobra.Command, name string, checkPlaces func(*cli.Reported) error) (*cli.Reported, error) {
+// reportedArgument returns the one run or history that an argument stands for, with its verdict. It does not
+// begin to check a history whose reports could not be written.
+func (f *checkFlags) reportedArgument(c *cobra.Command, name string, formats []string, out string) (*cli.Reported, error) {
 	in := newInputs(c, f.timeout, f.memory)
 	defer in.Close()
 	if err := f.searchFolders(in, []string{name}); err != nil {
@@ -122,16 +143,15 @@ func (f *checkFlags) reportedArgument(c *cobra.Command, name string, checkPlaces
 	if err != nil {
 		return nil, err
 	}
-	if len(s.Files) > 0 {
-		if err := checkPlaces(&cli.Reported{}); err != nil {
+	if len(s.Files) > 0 && out == "" {
+		if err := checkWorkingDirectory(c, formats); err != nil {
 			return nil, err
 		}
+	}
+	if len(s.Files) > 0 {
 		return f.reportedHistory(in, s)
 	}
 	r, err := f.reportedFolder(c, s)
-	if err == nil {
-		err = checkPlaces(r)
-	}
 	if err == nil && s.foundInFolder {
 		err = cli.PrintMessage(c.ErrOrStderr(), s.folderSummaries[0]) // its reports show the stored verdict
 	}

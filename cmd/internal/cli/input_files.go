@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -10,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/machine/outfile"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
@@ -22,12 +24,12 @@ import (
 // commands, a verdict in such a folder is only an earlier report.
 const ReadsVerdictsAnnotation = "reads-verdicts"
 
-// clientSettingsFlags name the properties files of Kafka's clients, which name key stores in turn.
-var clientSettingsFlags = []string{"command-config", "controller-config"}
+// settingsFlags name files that name other inputs in turn, such as key stores or files with variables.
+var settingsFlags = []string{"command-config", "controller-config", "compose"}
 
 // InputFiles returns what a command may read. It includes more than that where it cannot know.
 func InputFiles(c *cobra.Command) outfile.Inputs {
-	in := outfile.Inputs{Files: []string{policy.File}}
+	in := outfile.Inputs{Files: append(implicitInputs(), policy.File)}
 	in.Stdin, _ = c.InOrStdin().(*os.File)
 	for _, argument := range c.Flags().Args() {
 		if folders.IsFolder(argument) {
@@ -44,6 +46,7 @@ func InputFiles(c *cobra.Command) outfile.Inputs {
 		in.Files = append(in.Files, experiment)
 		in.Files = append(in.Files, filesMentionedIn(experiment)...)
 	}
+	in.Files = append(in.Files, composeFilesBeside(in.Files)...)
 	readsVerdicts := c.Annotations[ReadsVerdictsAnnotation] != ""
 	in.IsEarlierOutput = func(path string) bool {
 		head := readHead(path)
@@ -75,10 +78,43 @@ func filesOfFlag(f *pflag.Flag) []string {
 		return nil
 	}
 	files := strings.Split(f.Value.String(), "\n") // a flag that is repeated has a line for each value
-	if slices.Contains(clientSettingsFlags, f.Name) {
-		return append(files, filesMentionedIn(f.Value.String())...)
+	if slices.Contains(settingsFlags, f.Name) {
+		return withFilesMentionedIn(files)
 	}
 	return files
+}
+
+// implicitInputs returns the files that Compose and kubectl read although no flag names them.
+func implicitInputs() []string {
+	home, _ := os.UserHomeDir() // without one, kubectl has no such file either
+	settings := slices.Concat(
+		[]string{filepath.Join(home, ".kube", "config")},
+		filepath.SplitList(os.Getenv("KUBECONFIG")),
+		filepath.SplitList(os.Getenv("COMPOSE_FILE")),
+	)
+	return slices.Concat(withFilesMentionedIn(settings), strings.Split(os.Getenv("COMPOSE_ENV_FILES"), ","))
+}
+
+// composeFilesBeside returns what Compose reads from the folders of some files without being told to.
+func composeFilesBeside(files []string) (paths []string) {
+	dirs := xslices.ConvertAll(files, filepath.Dir)
+	slices.Sort(dirs)
+	for _, folder := range slices.Compact(dirs) {
+		overrides, _ := fs.Glob(os.DirFS(folder), "*compose.override.y*ml") // the pattern is valid
+		for _, name := range append(overrides, ".env") {
+			paths = append(paths, filepath.Join(folder, name))
+		}
+	}
+	return paths
+}
+
+// withFilesMentionedIn returns some files of settings, and the files that they mention.
+func withFilesMentionedIn(settings []string) []string {
+	all := slices.Clone(settings)
+	for _, file := range settings {
+		all = append(all, filesMentionedIn(file)...)
+	}
+	return all
 }
 
 var (

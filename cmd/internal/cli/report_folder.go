@@ -1,84 +1,60 @@
 package cli
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 
 	"github.com/spf13/cobra"
 
-	"github.com/stalemate-io/stalemate/internal/judging/judge"
-	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/machine/outfile"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/runs"
-	"github.com/stalemate-io/stalemate/internal/stored/migrate"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// This file keeps the reports in a run's folder consistent with the run's stored answer (pass, fail
-// or undecided). A run can be checked again with other requirements, such as --fail-on, and may
-// then get another answer. A report of that check must not replace the reports in the folder.
+// This file decides where a report goes if the user has named no file. The reports in a run's folder must
+// be consistent with the run's stored answer, and none of them is ever replaced.
 
-// usualFolder returns the folder for a report for which the user named no output file.
-// The place depends on how the run was judged this time:
-//
-//	requirements             answer       verdict.json goes to    other reports go to
-//	the run's own (IsOwn)    any          the run's folder        the run's folder
-//	others (Agrees)          as stored    the working directory   the run's folder
-//	others                   different    the working directory   the working directory
-//
-// A history that is not from a run has no folder, and is treated like the last row.
-func (r *Reported) usualFolder(f reportFormat) string {
-	if r.IsOwn || (r.Agrees && f.File != runs.VerdictFile) {
-		return r.Subject.Run.Dir
+// UsualPlace returns the path for a report with some content, or an error with the exit code if it must not
+// be written there. The path is in the run's folder if the report agrees with the run's verdict and
+// replaces nothing. Otherwise, and for a history that is not from a run, it is in the working directory.
+func (r *Reported) UsualPlace(c *cobra.Command, f reportFormat, content []byte) (string, error) {
+	// Later commands would take a verdict for other requirements for the run's own.
+	fitsRun := r.Agrees && (r.IsOwn || f.File != runs.VerdictFile)
+	if fitsRun && !replacesOtherContent(r.Subject.Run.Path(f.File), content) {
+		return r.Subject.Run.Path(f.File), nil
 	}
-	return workingDirectory
+	if r.Subject.Run != nil && folders.IsRun(".") {
+		return "", ExitWith(ExitUsage, fmt.Errorf("%s would take the place of the run's own report; name another file with -o", f.File))
+	}
+	return f.File, f.CheckWorkingDirectory(c)
 }
 
-const workingDirectory = ""
-
-// CheckUsualPlace returns an error with the exit code if a report must not be written to its usual place.
-func (r *Reported) CheckUsualPlace(c *cobra.Command, f reportFormat) error {
-	if r.isOwnVerdict(f) {
-		return nil
-	}
-	folder := r.usualFolder(f)
-	path := filepath.Join(folder, f.File)
-	// If the working directory is itself a run's folder, writing there would replace that run's report.
-	if folder == workingDirectory && r.Subject.Run != nil && folders.IsRun(".") {
-		return ExitWith(ExitUsage, fmt.Errorf("%s would replace the run's own report, which was made for other requirements; name another file with -o", path))
-	}
-	if err := f.UnnamedFile(path, outfile.Inputs{}).Check(); err != nil {
+// CheckWorkingDirectory returns an error with the exit code if a report must not be written there.
+func (f reportFormat) CheckWorkingDirectory(c *cobra.Command) error {
+	if err := f.UnnamedFile(f.File, outfile.Inputs{}).Check(); err != nil {
 		return ExitWith(ExitUsage, fmt.Errorf("%w, or name a file with -o", err))
 	}
-	return CheckOutputFile(c, path)
+	return CheckOutputFile(c, f.File)
 }
 
-// writeToUsualPlace writes a report for which the user named no output file, and returns its path.
-func (r *Reported) writeToUsualPlace(c *cobra.Command, f reportFormat, text []byte) (string, error) {
-	path := filepath.Join(r.usualFolder(f), f.File)
-	switch {
-	case !r.isOwnVerdict(f):
-		return path, f.UnnamedFile(path, InputFiles(c)).Write(text)
-	case r.hasSameStoredAnswer():
-		return path, nil
+// WriteToUsualPlace writes a report to a path that UsualPlace has returned, and prints that path.
+func (f reportFormat) WriteToUsualPlace(c *cobra.Command, path string, content []byte) error {
+	if !hasContent(path, content) {
+		if err := f.UnnamedFile(path, InputFiles(c)).Write(content); err != nil {
+			return fmt.Errorf("%w; name another file with -o", err)
+		}
 	}
-	return path, runcheck.SaveVerdict(r.Subject.Run, r.Verdict)
+	_, err := fmt.Fprintln(c.OutOrStdout(), path)
+	return err
 }
 
-// isOwnVerdict reports whether a report in a format is the verdict.json of the run's folder.
-func (r *Reported) isOwnVerdict(f reportFormat) bool { return r.IsOwn && f.File == runs.VerdictFile }
-
-// hasSameStoredAnswer reports whether the run's verdict.json has the same answer as r.
-func (r *Reported) hasSameStoredAnswer() bool {
-	text, _ := os.ReadFile(r.Subject.Run.Path(runs.VerdictFile))
-	v, err := migrate.ParseVerdict(text, runs.VerdictFile)
-	return err == nil && v.Final != nil && v.Final.Answer == r.Answer()
+func replacesOtherContent(path string, content []byte) bool {
+	_, err := os.Lstat(path)
+	return err == nil && !hasContent(path, content)
 }
 
 // PrintNotice prints the result's notice, if it has one. The notice says how the result relates to
@@ -90,45 +66,16 @@ func (r *Reported) PrintNotice(c *cobra.Command) error {
 	return PrintMessage(c.ErrOrStderr(), r.Subject.Name+": "+r.Notice)
 }
 
-// RewriteReports regenerates stalemate's reports in a run's folder, after a check has changed
-// the run's stored answer. That happens only if the run is checked again by its own requirements,
-// for example with a newer release that corrects the answer.
-func RewriteReports(c *cobra.Command, run *runs.Run) error {
-	r := ReportedRun(judge.Stored(c.Context(), judge.OfRun(run), judge.Options{}))
-	var failed error
-	for _, format := range ReportFormats {
-		old, err := os.ReadFile(run.Path(format.File))
-		if err != nil || !format.isOurs(old) {
-			continue
-		}
-		text, err := format.Of([]*Reported{r})
-		if err == nil {
-			_, err = r.writeToUsualPlace(c, format, text)
-		}
-		failed = errors.Join(failed, err)
-	}
-	return failed
-}
-
-// WriteTo writes a report to a file, to its default place or to the standard output.
+// WriteTo writes a report to a file, or to the standard output if out is "-".
 func (r *Reported) WriteTo(c *cobra.Command, f reportFormat, out string) error {
 	text, err := f.Of([]*Reported{r})
 	if err != nil {
 		return err
 	}
-	switch out {
-	case "-":
-		_, err = inert.Raw(c.OutOrStdout()).Write(text)
-	case "":
-		var file string
-		file, err = r.writeToUsualPlace(c, f, text)
-		if err != nil {
-			return fmt.Errorf("%w; name another file with -o", err)
-		}
-		_, err = fmt.Fprintln(c.OutOrStdout(), file)
-	default:
-		err = saveOutputFile(c, out, text)
+	if out != "-" {
+		return saveOutputFile(c, out, text)
 	}
+	_, err = inert.Raw(c.OutOrStdout()).Write(text)
 	return err
 }
 

@@ -219,5 +219,8 @@ func (k *onKeys) Committed(context.Context) (map[string]int64, error) {
 	if err != nil {
 		return nil, err
 	}
-	return nil, k.Run.WriteFile(runs.LogFile, text)
+	if err := k.Run.WriteFile(runs.LogFile, text); err != nil {
+		return nil, err
+	}
+	return nil, folder.UpdateInfo(k.Run, func(info *runs.Info) { info.LoggedWrites = len(log.Writes) })
 }

@@ -66,12 +66,12 @@ type Options struct {
 	policyFound, policyDeclined bool
 }
 
-// Judge checks a subject and returns the final answer. If the subject is a run that is judged by
-// its own requirements, the verdict is also written to the run's folder. The deadline of ctx also
-// covers any further checks that the policy needs.
+// Judge checks a subject and returns the final answer. If the subject is a run, it also writes the
+// run's verdict, so only the program that has just made the run may call it. Others call Again. The
+// deadline of ctx also covers any further checks that the policy needs.
 func Judge(ctx context.Context, s Subject, o Options) Result {
 	if s.Run != nil {
-		stored, _ := s.storedVerdict() // if the stored verdict is damaged, this check replaces it
+		stored, _ := s.storedVerdict() // a new check does not need it
 		const mayReuse = false
 		return judgeRun(ctx, s, stored, o, mayReuse, saveAlways)
 	}

@@ -6,12 +6,13 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/policy"
+	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // A stored run can be checked again, possibly with other flags or another policy. This file decides
-// which requirements then apply, and whether the result may replace the one in the run's folder.
+// which requirements then apply.
 //
 // A policy is a file with requirements. The local policy is the stalemate.yaml in the working
 // directory, which applies without being named.
@@ -99,14 +100,12 @@ func usesRunSettings(o checker.Options) bool {
 // noticeFor returns a message on how r relates to the answer in the run's folder, or "" if there is
 // nothing to point out.
 func (q *question) noticeFor(r *Result, stored *verdicts.Final) string {
-	differs := stored != nil && stored.Answer != r.Answer()
-	switch {
-	case r.Revised: // r has been saved in place of another answer
-		return fmt.Sprintf("the stored answer was %s; this check replaces it", formatAnswer(stored))
-	case differs && q.isOwn:
-		return fmt.Sprintf("the stored answer remains %s", formatAnswer(stored))
-	case differs:
-		return fmt.Sprintf("the run was made with other requirements, so its own answer remains %s", formatAnswer(stored))
+	switch isDifferent := differs(stored, r.Answer()); {
+	case isDifferent && q.isOwn:
+		return fmt.Sprintf("the run's stored answer is %s, but today's is %s", formatAnswer(stored), formatAnswer(r.Verdict.Final))
+	case isDifferent:
+		return fmt.Sprintf("this check gives %s; the run was made with other requirements, so its own answer remains %s",
+			reports.Result(r.Answer()), formatAnswer(stored))
 	case q.ignoresLocalPolicy:
 		return fmt.Sprintf("the run is judged by what was required of it; to apply today's %s instead, add --policy %[1]s", policy.File)
 	case q.isOwn && q.mustUseStoredAnswer:

@@ -36,6 +36,9 @@ func errReadingsUnchecked(ctx context.Context) error {
 // give another answer.
 func Files(ctx context.Context, s Subject, read formats.Result, o Options) Result {
 	_, _, s.hasUnixTimes = read.UnixTimes()
+	for _, doubt := range DoubtsOfRunHistory(s.Name, read.History.Notes) {
+		s.AddDoubt(doubt)
+	}
 	o.Check = read.CheckOptions(o.Check)
 	judgeReading := func(reading formats.Reading) Result {
 		s.History = reading.History

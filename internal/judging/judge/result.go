@@ -34,11 +34,9 @@ type Result struct {
 	// IsOwn is set if a run was judged by the requirements with which it was made, and the subject
 	// has no doubts.
 	IsOwn bool
-	// Agrees is set if the result is consistent with the run's folder. Either IsOwn is set, or the
-	// subject has no doubts and both the answer and the requirement that decided it are as stored.
+	// Agrees is set if the result is consistent with the run's folder. Either IsOwn is set and no other answer is
+	// stored, or the subject has no doubts and both the answer and the requirement that decided it are as stored.
 	Agrees bool
-	// Revised is set if this result has replaced a different answer in the run's folder.
-	Revised bool
 	// Notice tells the user how this result relates to the answer in the run's folder. It may be
 	// empty.
 	Notice string

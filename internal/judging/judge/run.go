@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/reports"
@@ -14,13 +13,12 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// This file judges stored runs, and decides when the verdict in a run's folder is reused or
-// replaced.
+// This file judges stored runs, and decides when the verdict in a run's folder is reused or saved.
 //
 // The folder holds the answer to the run's own question: whether the run meets the requirements
 // with which it was made. A user can ask another question, for example with "check RUN --require
-// linearizable". The answer to that is only returned, and must not overwrite the answer in the
-// folder. question.go decides which question a command asks, and savePolicy whether it may write.
+// linearizable". The answer to that is only returned. question.go decides which question a command
+// asks, and savePolicy whether it may write.
 
 // savePolicy says when the answer to a run's own question is saved in its folder.
 type savePolicy int
@@ -28,9 +26,8 @@ type savePolicy int
 const (
 	// saveNever is for commands that only show a run.
 	saveNever savePolicy = iota
-	// saveCorrections is for a run that is checked again. It saves a verdict if there is none, or if the
-	// stored answer is wrong. Otherwise reports would go on showing an answer that check contradicts.
-	saveCorrections
+	// saveIfMissing is for a run that is checked again. A stored verdict is a record, so it stays even if it is wrong.
+	saveIfMissing
 	// saveAlways is for the program that made the run.
 	saveAlways
 )
@@ -56,13 +53,12 @@ func Stored(ctx context.Context, s Subject, o Options) Result {
 	return judgeRun(ctx, s, stored, o, s.isUpToDate(stored), saveNever)
 }
 
-// Again is like Judge for a run that was made earlier, and perhaps by somebody else. It leaves the folder
-// as it is, unless the verdict is missing or has another answer. If the folder cannot be written, the
-// result is the same.
+// Again is like Judge for a run that was made earlier, and perhaps by somebody else. It replaces no file,
+// but adds the verdict if that is missing. If the folder cannot be written, the result is the same.
 func Again(ctx context.Context, s Subject, o Options) Result {
-	stored, _ := s.storedVerdict() // if the stored verdict is damaged, this check replaces it
+	stored, _ := s.storedVerdict() // a new check does not need it
 	const mayReuse = false
-	return judgeRun(ctx, s, stored, o, mayReuse, saveCorrections)
+	return judgeRun(ctx, s, stored, o, mayReuse, saveIfMissing)
 }
 
 // judgeRun judges a run. stored is the verdict in its folder, or nil. If mayReuse is set, that
@@ -93,16 +89,22 @@ func judgeRun(ctx context.Context, s Subject, stored *verdicts.Verdict, given Op
 	if r.Err != nil {
 		return r
 	}
-	// Tell the caller how the result relates to the folder. The field IsOwn says that the result
-	// answers the run's own question. The field Agrees is also true for another question that has
-	// the same outcome as the stored one. Both stay false if the subject has doubts, such as an
-	// unread file next to the run, because the stored verdict does not include these doubts.
+	// Tell the caller how the result relates to the folder. Both fields stay false if the subject has
+	// doubts, such as an unread file next to the run, because the stored verdict does not include these.
 	if len(r.Subject.Doubts) == 0 {
 		r.IsOwn = q.isOwn
-		r.Agrees = q.isOwn || r.hasSameOutcome(final)
+		r.Agrees = r.hasSameOutcome(final) || (q.isOwn && !differs(final, r.Answer()))
 	}
 	r.Notice = q.noticeFor(&r, final)
+	if q.isOwn && differs(final, r.Answer()) {
+		r.Remark(r.Notice) // for the reports
+	}
 	return r
+}
+
+// differs reports whether there is a stored answer, and it is not the given one.
+func differs(stored *verdicts.Final, answer verdicts.Answer) bool {
+	return stored != nil && stored.Answer != answer
 }
 
 // hasSameOutcome reports whether r has the stored answer, decided by the same requirement. stored
@@ -125,22 +127,23 @@ func (r *Result) restoreStoredAnswer() {
 // checkAndStore runs the checker on the run again, and returns the answer to the question q. stored
 // is the verdict in the run's folder, or nil.
 //
-// If q is the run's own question, or the folder has no verdict yet, it also saves the new verdict
-// as far as save allows. What it saves is always judged by the run's own requirements. So one check
-// may be judged twice: once for the folder, and once for the user.
+// It also saves the new verdict as far as save allows. What it saves is always judged by the run's own
+// requirements. So one check may be judged twice: once for the folder, and once for the user.
 func (q *question) checkAndStore(ctx context.Context, s Subject, stored *verdicts.Verdict, save savePolicy) Result {
 	v, err := s.checkRun(ctx, q.Check, save)
 	if err != nil {
 		return Result{Subject: s, Options: q.Options, Err: err}
 	}
-	lost := findLostEvidence(stored, v)
-	if lost != "" && usesRunSettings(q.Check) {
-		s.AddDoubt(verdicts.Note{Code: verdicts.CodeFilesUnread, Text: "the run did not pass, and its folder has since lost " + lost})
+	lost := s.findLostEvidence(stored, v, usesRunSettings(q.Check))
+	if lost != "" {
+		s.AddDoubt(lostEvidenceDoubt(lost))
 	}
 	// Never save if the folder is read-only, if it has lost evidence, or if the checker ran with
 	// other settings than the run's.
 	maySave := s.readOnlyFiles == nil && lost == "" && q.producesOwnVerdict()
-	shouldSave := save != saveNever && (q.isOwn || stored == nil)
+	// No later check could replace a verdict that a short --timeout has left undecided.
+	isMissing := stored == nil && !hitSearchLimit(v)
+	shouldSave := save == saveAlways || (save == saveIfMissing && isMissing)
 	if !maySave || !shouldSave {
 		return Rule(ctx, s, v, q.Options)
 	}
@@ -150,9 +153,9 @@ func (q *question) checkAndStore(ctx context.Context, s Subject, stored *verdict
 	switch {
 	case ctx.Err() != nil: // an interrupted check is not saved
 	case save == saveAlways:
-		r.RunErr = r.updateStoredVerdict(stored)
-	case stored == nil || storedAnswer(stored) != r.Answer():
-		_ = r.updateStoredVerdict(stored) // the result's notice says if another answer remains
+		r.RunErr = runcheck.SaveVerdict(s.Run, r.Verdict)
+	default:
+		_ = runcheck.AddVerdict(s.Run, r.Verdict) // the folder may be read-only, or have a damaged verdict
 	}
 	// Judge the verdict for the user. r already is that result if the user asked the run's own
 	// question, and there is nothing to add: no notes, no doubts, and no exit code for a failure to
@@ -161,29 +164,7 @@ func (q *question) checkAndStore(ctx context.Context, s Subject, stored *verdict
 	if q.isOwn && !hasAdditions {
 		return r
 	}
-	return Result{Subject: s, Options: q.Options, Verdict: v, RunErr: r.RunErr, Revised: r.Revised}.conclude(ctx)
-}
-
-// findLostEvidence compares the stored verdict of a run that did not pass with the new verdict v.
-// It names the evidence that has disappeared from the folder since, or returns "". For example, if
-// the end of the history was deleted together with its stale reads, the rest must not pass.
-func findLostEvidence(stored, v *verdicts.Verdict) string {
-	switch {
-	case stored == nil || stored.Final == nil || stored.Final.Answer == verdicts.Holds:
-		return ""
-	case stored.WithLog != nil && v.WithLog == nil: // the system's own record of its commits is gone
-		return runs.LogFile
-	case v.Operations < stored.Operations:
-		return "a part of " + runs.HistoryFile
-	case isCutOff(v) && !isCutOff(stored):
-		return "a part of " + runs.HistoryFile
-	}
-	return ""
-}
-
-// isCutOff reports whether the file of a verdict's history lacks its end.
-func isCutOff(v *verdicts.Verdict) bool {
-	return v.Warns(histories.CodeCutOff) || v.Warns(histories.CodeTruncated)
+	return Result{Subject: s, Options: q.Options, Verdict: v, RunErr: r.RunErr}.conclude(ctx)
 }
 
 // producesOwnVerdict reports whether the checker runs with the same settings as for the run's own
@@ -191,33 +172,6 @@ func isCutOff(v *verdicts.Verdict) bool {
 func (q *question) producesOwnVerdict() bool {
 	usualEngine := q.Check.Engine == "" || q.Check.Engine == verdicts.EngineAuto
 	return usualEngine && usesRunSettings(q.Check) && q.Check.Promise == q.own.Check.Promise && q.Check.MaxStaleness == q.own.Check.MaxStaleness
-}
-
-// updateStoredVerdict saves r.Verdict in the run's folder. stored is the verdict that is there now,
-// or nil. A check that hit a search limit never replaces one that did not.
-func (r *Result) updateStoredVerdict(stored *verdicts.Verdict) error {
-	toStore := *r.Verdict
-	if stored != nil && hitSearchLimit(&toStore) && !hitSearchLimit(stored) {
-		return nil
-	}
-	if stored != nil && stored.Final != nil {
-		r.Revised = stored.Final.Answer != r.Answer()
-		if !r.Revised { // keep the stored exit code, which is special if a node crashed
-			toStore.Final = new(*toStore.Final)
-			toStore.Final.ExitCode = stored.Final.ExitCode
-		}
-	}
-	err := runcheck.SaveVerdict(r.Subject.Run, &toStore)
-	r.Revised = r.Revised && err == nil
-	return err
-}
-
-// storedAnswer returns the answer of a stored verdict. One that was never compared with requirements has no final answer.
-func storedAnswer(stored *verdicts.Verdict) verdicts.Answer {
-	if stored.Final == nil {
-		return stored.Answer()
-	}
-	return stored.Final.Answer
 }
 
 // hitSearchLimit reports whether the checker ran out of time, steps or memory.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
@@ -47,26 +46,9 @@ func (s *Subject) storedVerdict() (*verdicts.Verdict, error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w; run `stalemate check %s` to create it again", err, shell.Word(s.Name))
+		return nil, fmt.Errorf("%w; delete that file, and run `stalemate check %s` to create it again", err, shell.Word(s.Name))
 	}
 	return v, nil
-}
-
-// DoubtsOfOrphan returns a doubt, which prevents a pass, if file is the history of a run that did
-// not pass and whose run.json is missing. Only run.json says what was required of the run. Without
-// these requirements, the same history might now pass.
-func DoubtsOfOrphan(file string) []verdicts.Note {
-	if filepath.Base(file) != runs.HistoryFile {
-		return nil
-	}
-	s := OfRun(&runs.Run{Dir: filepath.Dir(file)})
-	v, _ := s.storedVerdict()
-	isVerdictOfRun := v != nil && v.Tested != nil && v.Final != nil
-	if !isVerdictOfRun || v.Final.Answer == verdicts.Holds {
-		return nil
-	}
-	text := fmt.Sprintf("this is a run with the answer %s, but its %s is missing; to check the history alone, name the file", formatAnswer(v.Final), runs.InfoFile)
-	return []verdicts.Note{{Code: verdicts.CodeFilesUnread, Text: text}}
 }
 
 // Files returns the folder of the subject's run.

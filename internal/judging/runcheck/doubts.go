@@ -37,12 +37,23 @@ func earlyEndDoubts(info *runs.Info, h *histories.History) []verdicts.Note {
 	return []verdicts.Note{newNote(verdicts.CodeRunFailed, "the run failed: "+reason)}
 }
 
-// unfinishedProgress returns how far an interrupted or killed run got, and nil for any other run. A
-// run whose stored outcome is still Running was killed. The runs that "stalemate watch" writes have
-// no planned length, so they are never unfinished.
-func unfinishedProgress(info *runs.Info, h *histories.History) *verdicts.Unfinished {
+// EndedEarly reports whether a run has failed, or was interrupted or killed before its planned end.
+func EndedEarly(info *runs.Info) bool {
+	_, wasStopped := plannedTimeIfStopped(info)
+	return wasStopped || info.Outcome == runs.Broken
+}
+
+// plannedTimeIfStopped returns the planned length of a run that was interrupted or killed. A run whose stored outcome
+// is still Running was killed. The runs that "stalemate watch" writes have no planned length, so they never count.
+func plannedTimeIfStopped(info *runs.Info) (planned time.Duration, wasStopped bool) {
 	planned, err := time.ParseDuration(info.Settings["time"])
-	if err != nil || (info.Outcome != runs.Interrupted && info.Outcome != runs.Running) {
+	return planned, err == nil && (info.Outcome == runs.Interrupted || info.Outcome == runs.Running)
+}
+
+// unfinishedProgress returns how far an interrupted or killed run got, and nil for any other run.
+func unfinishedProgress(info *runs.Info, h *histories.History) *verdicts.Unfinished {
+	planned, wasStopped := plannedTimeIfStopped(info)
+	if !wasStopped {
 		return nil
 	}
 	var ran time.Duration

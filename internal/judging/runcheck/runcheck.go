@@ -22,6 +22,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/machine/outfile"
 	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
@@ -234,15 +235,21 @@ func Options(info *runs.Info, o checker.Options) (checker.Options, error) {
 	return o, nil
 }
 
-// SaveVerdict writes a run's verdict into its folder.
+// SaveVerdict writes the verdict of a run that this program has just made.
 func SaveVerdict(run *runs.Run, v *verdicts.Verdict) error {
 	defer run.Unlock()
+	return writeVerdict(outfile.Owned(run.Path(runs.VerdictFile)), v)
+}
+
+// AddVerdict writes the verdict of an earlier run. It fails if the run has one, even a damaged one.
+func AddVerdict(run *runs.Run, v *verdicts.Verdict) error {
+	return writeVerdict(outfile.New(run.Path(runs.VerdictFile)), v)
+}
+
+func writeVerdict(file outfile.File, v *verdicts.Verdict) error {
 	text, err := VerdictJSON(v)
 	if err == nil {
-		err = backUpStoredVerdict(run, v)
-	}
-	if err == nil {
-		err = run.WriteFile(runs.VerdictFile, text)
+		err = file.Write(text)
 	}
 	if err != nil {
 		return fmt.Errorf("the verdict could not be written: %w", err)

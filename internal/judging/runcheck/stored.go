@@ -2,8 +2,6 @@ package runcheck
 
 import (
 	"context"
-	"errors"
-	"io/fs"
 	"os"
 	"slices"
 
@@ -12,12 +10,11 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// A run can be checked again later, which replaces its stored verdict. This file keeps that from
-// losing information. The cause of an anomaly cannot always be found again, because it needs traces
-// from the nodes, which may be gone, or a simulated system, which may have changed. So causes are
-// inherited from the stored verdict, and that verdict is backed up if necessary.
+// A run can be checked again later. The cause of an anomaly cannot always be found again, because it needs
+// traces from the nodes, which may be gone, or a simulated system, which may have changed. So causes are
+// inherited from the stored verdict.
 
-// formerVerdictFile is the backup of a stored verdict. See backUpStoredVerdict.
+// formerVerdictFile has the original verdict of a run in which an earlier release has replaced verdict.json.
 const formerVerdictFile = "verdict.former.json"
 
 // addCauses sets the causes of v's anomalies from the traces of the run's nodes, and otherwise from
@@ -69,16 +66,15 @@ func findCause(v *verdicts.Verdict, a *verdicts.Anomaly) string {
 	return ""
 }
 
-// readStoredVerdict returns the verdict in a file of the run's folder, and the file's content. If
-// the file is missing or damaged, it returns an empty verdict and no error, since checking the run
-// again is the remedy in both cases.
-func readStoredVerdict(run *runs.Run, file string) (*verdicts.Verdict, []byte) {
+// readStoredVerdict returns the verdict in a file of the run's folder. If the file is missing or
+// damaged, it returns an empty verdict, since a new check does not need it.
+func readStoredVerdict(run *runs.Run, file string) *verdicts.Verdict {
 	if text, err := os.ReadFile(run.Path(file)); err == nil {
 		if v, err := migrate.ParseVerdict(text, file); err == nil {
-			return v, text
+			return v
 		}
 	}
-	return &verdicts.Verdict{}, nil
+	return &verdicts.Verdict{}
 }
 
 // inheritCauses copies stored causes to the anomalies that have none, and reports whether it copied
@@ -86,7 +82,7 @@ func readStoredVerdict(run *runs.Run, file string) (*verdicts.Verdict, []byte) {
 func inheritCauses(run *runs.Run, v *verdicts.Verdict) (inherited bool) {
 	diverges := v.HasDivergence()
 	for _, file := range []string{runs.VerdictFile, formerVerdictFile} {
-		stored, _ := readStoredVerdict(run, file)
+		stored := readStoredVerdict(run, file)
 		for _, a := range allAnomalies(v) {
 			if a.Cause != "" {
 				continue
@@ -101,30 +97,8 @@ func inheritCauses(run *runs.Run, v *verdicts.Verdict) (inherited bool) {
 	return inherited
 }
 
-// backUpStoredVerdict copies the stored verdict to formerVerdictFile if v, which is about to
-// replace it, has another answer or lacks one of its causes. An existing backup is never
-// overwritten, because it is the closest to the original run.
-func backUpStoredVerdict(run *runs.Run, v *verdicts.Verdict) error {
-	if _, err := os.Stat(run.Path(formerVerdictFile)); !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	stored, text := readStoredVerdict(run, runs.VerdictFile)
-	mayChangeAnswer := text != nil && stored.Final == nil // there is no final answer to compare with
-	changesAnswer := stored.Final != nil && v.Final != nil && stored.Final.Answer != v.Final.Answer
-	if mayChangeAnswer || changesAnswer {
-		return run.WriteFile(formerVerdictFile, text)
-	}
-	for _, a := range allAnomalies(stored) {
-		if a.Cause != "" && findCause(v, a) == "" {
-			return run.WriteFile(formerVerdictFile, text)
-		}
-	}
-	return nil
-}
-
 // wasRecovered reports whether an earlier check had to recover the run's history from the nodes'
 // disks.
 func wasRecovered(run *runs.Run) bool {
-	stored, _ := readStoredVerdict(run, runs.VerdictFile)
-	return stored.Warns(verdicts.CodeRecovered)
+	return readStoredVerdict(run, runs.VerdictFile).Warns(verdicts.CodeRecovered)
 }

@@ -211,7 +211,7 @@ func (s *store) open(id string) (*run, error) {
 		return nil, err
 	}
 	if r.Verdict, err = migrate.ParseVerdict(text, path.Join(id, runs.VerdictFile)); err != nil {
-		return nil, fmt.Errorf("%w; run `stalemate check` to create it again", err)
+		return nil, fmt.Errorf("%w; delete that file, and run `stalemate check` to create it again", err)
 	}
 	return r, nil
 }
