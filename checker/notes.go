@@ -11,9 +11,9 @@ import (
 // Warnings only inform, whereas doubts turn a pass into undecided. This file adds the warnings from reading a history, and
 // turns those about missing evidence into doubts.
 
-// codesOfMissingEvidence are the doubts that begin as warnings, since the code that notices them has no verdict yet.
-var codesOfMissingEvidence = []verdicts.Code{
-	histories.CodeTruncated, histories.CodeMiscounted, histories.CodeInconclusiveLog, verdicts.CodeUncheckedWork, verdicts.CodeInternalError,
+// isMissingEvidence reports whether a code is a doubt that begins as a warning, since the code that notices it has no verdict yet.
+func isMissingEvidence(code verdicts.Code) bool {
+	return histories.IsDoubt(code) || code == verdicts.CodeUncheckedWork || code == verdicts.CodeInternalError
 }
 
 func (v *draft) warnOfAll(notes []verdicts.Note) {
@@ -30,7 +30,7 @@ func (v *draft) doubtMissingEvidence(h *histories.History) {
 		notes = append(notes, v.paths[name].Notes...)
 	}
 	for _, note := range notes {
-		if slices.Contains(codesOfMissingEvidence, note.Code) {
+		if isMissingEvidence(note.Code) {
 			v.Doubt(note.Code, note.Text)
 		}
 	}

@@ -35,7 +35,7 @@
 //	            named_processes.go, v1_leader_moves.go and final_reads.go
 //	reading     read*.go, parse_*.go, format.go, source.go, stream.go, scan.go, records.go, fields.go,
 //	            text_columns.go; errors are in input_error.go, misspelt.go and ambiguous_input.go
-//	writing     recorder.go, writer.go, write_events.go; log.go has a system's own log of writes
+//	writing     recorder.go, writer.go, write_events.go, closing.go; log.go has a system's own log of writes
 //
 // Why they are built as they are:
 //

@@ -7,14 +7,19 @@ type Code string
 // Doubts about reading a history. A check of such a history may fail, but does not pass. The codes for checks and runs
 // are in package checker.
 const (
-	// CodeTruncated marks a file that ends in the middle of an event, a list or its compressed data. Everything before
-	// the cut was read.
+	// CodeTruncated marks a file that ends in the middle of an event, a list or its compressed data, or whose closing line
+	// says that it is incomplete. Everything before the cut was read.
 	CodeTruncated Code = "truncated"
 	// CodeMiscounted marks a file whose closing line gives another number of events than the file has.
 	CodeMiscounted Code = "miscounted"
 	// CodeInconclusiveLog marks a history whose source shows a sign of a fault that no event can express.
 	CodeInconclusiveLog Code = "inconclusive-log"
 )
+
+// IsDoubt reports whether a code is one of the doubts about reading a history.
+func IsDoubt(code Code) bool {
+	return code == CodeTruncated || code == CodeMiscounted || code == CodeInconclusiveLog
+}
 
 // Warnings about reading a history. Each comment says why a pass is right despite the warning.
 const (

@@ -79,7 +79,8 @@ func readObjects(w *window, o ScanOptions, read func(p *jsonParser, line int) er
 		comma         // inside the array, after a comma
 		closed        // after the array
 	)
-	state, events, closing := before, 0, -1
+	state, events := before, 0
+	var closing *Closing
 	wrapped := false // the array is in an object, which has not ended
 	for {
 		p.buf, p.pos, p.final, p.depth = w.buf, w.pos, w.eof, 0
@@ -95,10 +96,10 @@ func readObjects(w *window, o ScanOptions, read func(p *jsonParser, line int) er
 			if state == opened || state == item || state == comma {
 				end.warn(CodeTruncated, "the text ends before the ']' that closes the history; everything before was read")
 			}
-			if end.whole = state == closed; closing >= 0 && closing != events {
-				end.warn(CodeMiscounted, miscounted(closing, events))
-				end.whole = false
+			if closing != nil {
+				end.notes = append(end.notes, closing.Doubts(events)...)
 			}
+			end.whole = state == closed && len(end.notes) == 0
 			return end, nil
 		}
 		next := state
@@ -133,7 +134,7 @@ func readObjects(w *window, o ScanOptions, read func(p *jsonParser, line int) er
 			err = p.fail("expected the end after the array, found %s", p.found())
 		case state == item:
 			err = p.fail("expected ',' or ']' after an event, found %s", p.found())
-		case closing >= 0:
+		case closing != nil:
 			err = &syntaxError{pos: p.pos, message: afterClosing, code: CodeJoined}
 		case c != '{':
 			err = p.fail("expected an event, an object such as {\"process\":0,\"type\":\"invoke\",…}, found %s", p.found())
@@ -144,8 +145,8 @@ func readObjects(w *window, o ScanOptions, read func(p *jsonParser, line int) er
 				events++
 				break
 			}
-			if n, ok := closingLine(p.buf[start:min(p.pos, len(p.buf))]); ok { // JSONL that became an array
-				closing, err = n, nil
+			if closing = parseClosing(p.buf[start:min(p.pos, len(p.buf))]); closing != nil { // JSONL that became an array
+				err = nil
 			}
 		}
 		switch {

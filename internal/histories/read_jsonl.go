@@ -2,6 +2,7 @@ package histories
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
 	"runtime"
@@ -19,7 +20,7 @@ func decodeJSONL(src io.Reader, size int, where goroutine, take func(*decoded) e
 		work:  make(chan *batch, batchesAhead),
 		free:  make(chan *batch, 2*(batchesAhead+workers)),
 		quit:  make(chan struct{}),
-		taker: lineTaker{take: take, closing: -1},
+		taker: lineTaker{take: take},
 	}
 	if where == callersGoroutine {
 		d.order = make(chan *batch, batchesAhead)
@@ -134,20 +135,20 @@ func (d *lineDecoder) deliver(b *batch) {
 type lineTaker struct {
 	take    func(*decoded) error
 	events  int
-	closing int // the count in the closing line, or -1
+	closing *Closing // nil until there is one
 	cut     bool
 	err     error
 }
 
 func (t *lineTaker) batch(b *batch) error {
-	if t.closing >= 0 && len(b.events) > 0 {
+	if t.closing != nil && len(b.events) > 0 {
 		return &InputError{Line: b.events[0].line, Message: afterClosing, Code: CodeJoined}
 	}
 	if err := b.give(t.take); err != nil {
 		return err
 	}
 	t.events += len(b.events)
-	t.closing = max(t.closing, b.closing)
+	t.closing = cmp.Or(b.closing, t.closing)
 	if b.err == errCut {
 		t.cut = true
 		return nil
@@ -161,12 +162,11 @@ func (t *lineTaker) ending() (end ending, err error) {
 		return end, t.err
 	case t.cut:
 		end.warn(CodeTruncated, cutWarning)
-	case t.closing < 0:
+	case t.closing == nil:
 		end.warn(CodeCutOff, "there is no closing line, so the history may be cut off; everything found was read")
-	case t.closing != t.events:
-		end.warn(CodeMiscounted, miscounted(t.closing, t.events))
 	default:
-		end.whole = true
+		end.notes = t.closing.Doubts(t.events)
+		end.whole = len(end.notes) == 0
 	}
 	return end, nil
 }
@@ -217,7 +217,7 @@ func (b *batch) decode(in *interner, drafts bool) {
 		if !more {
 			continue
 		}
-		if b.closing >= 0 {
+		if b.closing != nil {
 			b.err = &InputError{Line: line, Message: afterClosing, Code: CodeJoined}
 			return
 		}
@@ -261,8 +261,7 @@ func (b *batch) decodeLine(p *jsonParser, c byte, line int, drafts bool) error {
 	e.draft.text = nil
 	if err := p.eventLine(&e.Event); err != nil {
 		b.events = b.events[:len(b.events)-1]
-		if n, ok := closingLine(text); ok {
-			b.closing = n
+		if b.closing = parseClosing(text); b.closing != nil {
 			return nil
 		}
 		return err
@@ -279,22 +278,4 @@ func (p *jsonParser) eventLine(e *Event) error {
 		return p.fail("expected the end of the line after the event, found %s", p.found())
 	}
 	return nil
-}
-
-func miscounted(closing, events int) string {
-	return fmt.Sprintf("the closing line says %d events, but there are %d; some are missing or extra", closing, events)
-}
-
-// closingLine parses what appendClosing writes, with its keys in any order.
-func closingLine(line []byte) (events int, ok bool) {
-	v, err := parseJSON(string(line))
-	pairs, _ := v.Pairs()
-	if err != nil || len(pairs) != 2 {
-		return 0, false
-	}
-	if pairs[0].Key == String("events") {
-		pairs[0], pairs[1] = pairs[1], pairs[0]
-	}
-	n, ok := integer(pairs[1].Value)
-	return int(n), ok && n >= 0 && pairs[0] == (Pair{String("end"), Bool(true)}) && pairs[1].Key == String("events")
 }

@@ -210,7 +210,7 @@ func (r *Recorder) Close() error {
 	}
 	r.closed = true
 	if r.w != nil {
-		r.line = appendClosing(r.line[:0], r.events)
+		r.line = Closing{Events: r.events}.appendLine(r.line[:0])
 		if err := r.write(); err != nil {
 			r.err = fmt.Errorf("recording the closing line: %w", err)
 		}

@@ -25,7 +25,7 @@ type batch struct {
 	before  chan struct{} // JSONL: done of the batch before, nil for the first
 	text    []byte        // JSONL: the lines to decode
 	base    int           // JSONL: how many lines are before text
-	closing int           // JSONL: the count in the closing line, or -1
+	closing *Closing      // JSONL: the closing line, or nil
 	foreign bool          // JSONL: the lines are not as a Recorder writes them
 	err     error         // the error that follows the events, if any
 }
@@ -115,10 +115,10 @@ func (s *stream) flush() error {
 func newBatch(free <-chan *batch) *batch {
 	select {
 	case b := <-free:
-		b.events, b.err, b.closing = b.events[:0], nil, -1
+		b.events, b.err, b.closing = b.events[:0], nil, nil
 		return b
 	default:
-		return &batch{closing: -1}
+		return &batch{}
 	}
 }
 

@@ -27,6 +27,7 @@ type Writer struct {
 	w      *bufio.Writer
 	format Format
 	events int
+	bytes  int // of the events
 	line   []byte
 	err    error
 }
@@ -60,6 +61,7 @@ func (w *Writer) Write(e *Event) error {
 		w.line = append(e.appendLine(w.line), '\n')
 	}
 	w.events++
+	w.bytes += len(w.line)
 	_, w.err = w.w.Write(w.line)
 	return w.err
 }
@@ -72,7 +74,7 @@ func (w *Writer) Close() error {
 	}
 	switch {
 	case w.format == JSONL:
-		_, w.err = w.w.Write(appendClosing(nil, w.events))
+		_, w.err = w.w.Write(Closing{Events: w.events}.appendLine(nil))
 	case w.format == JSON && w.events == 0:
 		_, w.err = w.w.WriteString("[]\n")
 	case w.format == JSON:
@@ -93,10 +95,25 @@ func (w *Writer) Leave() error {
 	return w.err
 }
 
-// appendClosing appends the closing line of JSONL.
-func appendClosing(dst []byte, events int) []byte {
-	dst = append(dst, `{"end":true,"events":`...)
-	return append(strconv.AppendInt(dst, int64(events), 10), "}\n"...)
+// CloseIncomplete is like Close for a history that is known to lack something, which then cannot pass. Only
+// JSONL can say so. In the other formats, it writes nothing and returns an error.
+func (w *Writer) CloseIncomplete(why string) error {
+	if w.format != JSONL {
+		return fmt.Errorf("%s cannot say that a history is incomplete, so it could pass; convert it to jsonl", w.format)
+	}
+	if w.err == nil {
+		_, w.err = w.w.Write(Closing{Events: w.events, Incomplete: why}.appendLine(nil))
+	}
+	return w.Leave()
+}
+
+// Abort ends the output in the middle of an event, after an error. Whoever reads it from a pipe then knows that it is
+// cut off. It writes nothing if all events are still buffered.
+func (w *Writer) Abort() {
+	if w.err == nil && w.w.Buffered() < w.bytes {
+		_, w.err = w.w.WriteString("{")
+		_ = w.Leave() // the caller has a better error
+	}
 }
 
 // appendLine appends the event as a line of JSONL, without its end.

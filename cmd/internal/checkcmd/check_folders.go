@@ -185,26 +185,26 @@ func singleSource(all []source, name string) (source, error) {
 
 // historyFile returns the history file that an argument refers to. If the argument is a folder, it
 // must contain exactly one history in one file. Unless that history is a run's, the user is told
-// which file was chosen.
-func historyFile(c *cobra.Command, name string, o convert.Options) (string, error) {
+// which file was chosen. doubts are what the folder shows to be missing.
+func historyFile(c *cobra.Command, name string, o convert.Options) (file string, doubts []verdicts.Note, err error) {
 	if !folders.IsFolder(name) {
-		return name, nil
+		return name, nil, nil
 	}
 	found, err := folders.Search(c.Context(), name, folders.Options{Read: o})
 	if err != nil {
-		return "", cli.ExitWith(cli.ExitUsage, err)
+		return "", nil, cli.ExitWith(cli.ExitUsage, err)
 	}
 	const listAllFiles = false
 	s, err := singleSource(sourcesIn(found, listAllFiles), name)
 	switch {
 	case err != nil:
-		return "", err
+		return "", nil, err
 	case len(s.Files) > 1:
-		return "", cli.ExitWith(cli.ExitUsage, fmt.Errorf("%s: expected a history in one file, found %d files; name one of them, such as %s", name, len(s.Files), s.Files[0]))
+		return "", nil, cli.ExitWith(cli.ExitUsage, fmt.Errorf("%s: expected a history in one file, found %d files; name one of them, such as %s", name, len(s.Files), s.Files[0]))
 	case len(s.Files) == 0:
-		return filepath.Join(s.Name, runs.HistoryFile), nil
+		return filepath.Join(s.Name, runs.HistoryFile), s.doubts, nil
 	}
-	return s.Files[0], cli.PrintMessage(c.ErrOrStderr(), s.folderSummaries[0])
+	return s.Files[0], s.doubts, cli.PrintMessage(c.ErrOrStderr(), s.folderSummaries[0])
 }
 
 // suggestFolder adds a hint to the result of a single file that did not pass, if the file may have

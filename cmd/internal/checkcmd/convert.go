@@ -4,12 +4,16 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/formats"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
@@ -26,7 +30,11 @@ func NewConvert() *cobra.Command {
 EDN or JSON.
 
 JSONL and EDN keep everything. JSON is the format of elle-cli, which has no keywords, no
-sets, and only strings as keys. EDN writes the steps of transactions as Elle does.`,
+sets, and only strings as keys. EDN writes the steps of transactions as Elle does.
+
+If the history is known to be incomplete, for example because its file is cut off, the last
+line of JSONL says so, and the result cannot pass. EDN and JSON cannot say that, so convert
+then fails.`,
 		Example: `  stalemate convert history.edn -o history.jsonl
   stalemate convert store/latest/history.jsonl --to edn | less
   zcat old.txt.gz | stalemate convert - --to json > old.json`,
@@ -43,12 +51,12 @@ sets, and only strings as keys. EDN writes the steps of transactions as Elle doe
 			if err := cli.CheckOutputFile(c, out); err != nil {
 				return err
 			}
-			file, err := historyFile(c, args[0], o)
+			file, doubts, err := historyFile(c, args[0], o)
 			if err != nil {
 				return err
 			}
 			o.Keyed = &read.keyed // other tools expect the pairs
-			return convertFile(c, file, o, out, target)
+			return conversion{file: file, options: o, doubts: doubts, to: target}.writeFile(c, out)
 		},
 	}
 	c.Flags().StringVar(&to, "to", "jsonl", "format to write: jsonl, edn or json")
@@ -61,45 +69,75 @@ sets, and only strings as keys. EDN writes the steps of transactions as Elle doe
 	return c
 }
 
-func convertFile(c *cobra.Command, path string, o convert.Options, out string, to histories.Format) error {
-	in, err := cli.OpenInput(c, path)
+// A conversion is a history in a file, and the format to write it in.
+type conversion struct {
+	file    string
+	options convert.Options
+	// doubts are what the file's folder shows to be missing.
+	doubts []histories.Note
+	to     histories.Format
+}
+
+// writeFile converts the history into the file out, or to the standard output if that is "".
+func (v conversion) writeFile(c *cobra.Command, out string) error {
+	in, err := cli.OpenInput(c, v.file)
 	if err != nil {
 		return err
 	}
 	defer in.Close()
 	if out == "" {
-		return convertTo(c, in, o, inert.Raw(c.OutOrStdout()), to)
+		return v.write(c, in, inert.Raw(c.OutOrStdout()))
 	}
 	code := cli.ExitUsage // for a file that cannot even be created
 	var conversionErr error
 	err = cli.WriteOutputFile(c, out, func(w io.Writer) error {
 		code = cli.ExitFailed
-		conversionErr = convertTo(c, in, o, w, to)
+		conversionErr = v.write(c, in, w)
 		return conversionErr
 	})
 	return cmp.Or(conversionErr, cli.ExitOnError(code, err))
 }
 
-func convertTo(c *cobra.Command, in *cli.Input, o convert.Options, out io.Writer, to histories.Format) error {
-	w, err := histories.NewWriter(out, to)
+func (v conversion) write(c *cobra.Command, in *cli.Input, out io.Writer) error {
+	w, err := histories.NewWriter(out, v.to)
 	if err != nil {
 		return cli.ExitWith(cli.ExitUsage, err)
 	}
 	source := in.AsSource(func(name string) (*cli.Input, error) { return cli.OpenInput(c, name) })
-	notes, warnings, err := formats.Events(o, source, formats.Checking(c.Context(), checker.Options{}), func(e *histories.Event) error {
+	notes, warnings, err := formats.Events(v.options, source, formats.Checking(c.Context(), checker.Options{}), func(e *histories.Event) error {
 		return cli.ExitOnError(cli.ExitFailed, w.Write(e))
 	})
-	if err != nil {
-		return err
+	outside := slices.Concat(v.doubts, judge.DoubtsOfRunHistory(v.file, warnings))
+	if err == nil {
+		err = v.end(w, in.Name, warnings, outside)
 	}
-	if err := w.Close(); err != nil {
-		return cli.ExitWith(cli.ExitFailed, err)
+	if err != nil {
+		w.Abort()
+		return err
 	}
 	for _, note := range notes {
 		_ = cli.PrintMessage(c.ErrOrStderr(), in.Name+": "+note)
 	}
-	for _, warning := range warnings {
-		_ = cli.PrintMessage(c.ErrOrStderr(), in.Name+": warning: "+warning)
+	for _, warning := range slices.Concat(warnings, outside) {
+		_ = cli.PrintMessage(c.ErrOrStderr(), in.Name+": warning: "+warning.Text)
 	}
 	return nil
+}
+
+// end ends the output so that it claims to be no more complete than its source. warnings are those from reading the
+// file, and outside has the doubts that the file itself does not show.
+func (v conversion) end(w *histories.Writer, name string, warnings, outside []histories.Note) error {
+	isDoubt := func(n histories.Note) bool { return histories.IsDoubt(n.Code) }
+	if doubts := slices.Concat(xslices.Filter(warnings, isDoubt), outside); len(doubts) > 0 {
+		why := strings.Join(histories.Texts(doubts), "; ")
+		if err := w.CloseIncomplete(why); err != nil {
+			return cli.ExitWith(cli.ExitFailed, fmt.Errorf("%s: %s\n%w", name, why, err))
+		}
+		return nil
+	}
+	mayBeCutOff := slices.ContainsFunc(warnings, func(n histories.Note) bool { return n.Code == histories.CodeCutOff })
+	if mayBeCutOff && v.to == histories.JSONL {
+		return cli.ExitOnError(cli.ExitFailed, w.Leave())
+	}
+	return cli.ExitOnError(cli.ExitFailed, w.Close())
 }

@@ -251,11 +251,11 @@ func explainClosingLine(h *histories.History) {
 	}
 }
 
-func (in *input) directEvents(o Options, take func(*histories.Event) error) (notes, warnings []string, err error) {
+func (in *input) directEvents(o Options, take func(*histories.Event) error) (notes []string, warnings []histories.Note, err error) {
 	r := in.newDirectReading(o)
 	err = in.sources[0].WithText(func(t split.Text) error {
 		summary, err := histories.ReadEvents(t.Plaintext, r.directReadOptions(t), take)
-		warnings = histories.Texts(summary.Notes)
+		warnings = summary.Notes
 		return err
 	})
 	return r.notes, warnings, r.withFlagAdvice(err)

@@ -31,7 +31,7 @@ type confirmer func(Result) (hasSeveral bool, err error)
 
 // Events calls take for each normalized event of a source. The event is valid until take returns. If confirm is
 // nil, the first reading is taken without a look at the others.
-func Events(o Options, s split.Source, confirm confirmer, take func(*histories.Event) error) (notes, warnings []string, err error) {
+func Events(o Options, s split.Source, confirm confirmer, take func(*histories.Event) error) (notes []string, warnings []histories.Note, err error) {
 	in, err := newInput(o, []split.Source{s})
 	if err != nil {
 		return nil, nil, err
@@ -58,7 +58,7 @@ func Events(o Options, s split.Source, confirm confirmer, take func(*histories.E
 	if o.HasRevisions() {
 		r.addNote("revisions are written as versions; check the result with %s", mapping.FieldFlag("revision", "version"))
 	}
-	return append(r.notes, agreement...), histories.Texts(r.warnings), err
+	return append(r.notes, agreement...), r.warnings, err
 }
 
 // probeHead reads the beginning of a text. Errors are left for the real reading. It ends early at a record that

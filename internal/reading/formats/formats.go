@@ -33,7 +33,7 @@ func Read(o convert.Options, sources ...split.Source) (Result, error) {
 // Events calls take for each normalized event of a source. The event is valid until take returns. If
 // the source has several plausible readings, judge must give the same answer for all. If judge is nil,
 // the first is taken.
-func Events(o convert.Options, s split.Source, judge Judge, take func(*histories.Event) error) (notes, warnings []string, err error) {
+func Events(o convert.Options, s split.Source, judge Judge, take func(*histories.Event) error) (notes []string, warnings []histories.Note, err error) {
 	if judge == nil {
 		return convert.Events(o, s, nil, take)
 	}

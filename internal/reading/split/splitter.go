@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"io"
 	"regexp"
 	"strconv"
@@ -127,17 +126,16 @@ func (s Splitter) splitObjects(t Text) (summary Summary, err error) {
 	}
 	s.unwrapDocument(t.Head(), &o, &summary)
 	s.Begin(Syntax{IsEDN: s.Format == histories.EDN || firstKeyword.Match(t.Head()), IsForeign: o.List != "", List: o.List})
-	head := bytes.Clone(t.Head()) // scanning overwrites it
-	declared := int64(-1)         // the events that closing lines count, or -1 without such a line
-	var count int64
+	head := bytes.Clone(t.Head())  // scanning overwrites it
+	var closing *histories.Closing // for all closing lines together
+	var count int
 	scanned, err := histories.ScanRecords(source, o, func(line int, fields []histories.Field) error {
 		rec := Record{Line: line, Fields: fields}
-		if len(fields) == 2 && rec.Get("end") == cell.Yes {
-			if events := rec.Get("events"); events.IsWholeNumber() {
-				n, _ := strconv.ParseFloat(cell.Word(events), 64) // it reads each form of a whole number
-				declared = max(declared, 0) + int64(n)
-				return nil
-			}
+		if next, isClosing := closingOf(rec); isClosing {
+			closing = cmp.Or(closing, &histories.Closing{})
+			closing.Events += next.Events
+			closing.Incomplete = cmp.Or(closing.Incomplete, next.Incomplete)
+			return nil
 		}
 		count++
 		return s.Take(rec)
@@ -148,12 +146,30 @@ func (s Splitter) splitObjects(t Text) (summary Summary, err error) {
 	summary.Format = scanned.Format.String()
 	summary.Remarks = filter.blanked
 	summary.Notes = scanned.Notes
-	summary.IsWhole = scanned.Whole || declared == count
-	if declared >= 0 && declared != count {
-		miscounted := fmt.Sprintf("the closing line says %d events, but there are %d; some are missing or extra", declared, count)
-		summary.Notes = append(summary.Notes, histories.Note{Code: histories.CodeMiscounted, Text: miscounted})
+	summary.IsWhole = scanned.Whole
+	if closing != nil {
+		doubts := closing.Doubts(count)
+		summary.IsWhole = len(doubts) == 0
+		summary.Notes = append(summary.Notes, doubts...)
 	}
 	return summary, err
+}
+
+// closingOf returns what a record says if it is the closing line of our own format.
+func closingOf(rec Record) (c histories.Closing, isClosing bool) {
+	const minFields, maxFields = 2, 3
+	if len(rec.Fields) > maxFields || rec.Get("end") != cell.Yes {
+		return c, false
+	}
+	c.Incomplete = histories.IncompleteReason(rec.Get(histories.IncompleteField))
+	hasOtherField := len(rec.Fields) > minFields && c.Incomplete == ""
+	events := rec.Get("events")
+	if hasOtherField || !events.IsWholeNumber() {
+		return c, false
+	}
+	n, _ := strconv.ParseFloat(cell.Word(events), 64) // it reads each form of a whole number
+	c.Events = int(n)
+	return c, true
 }
 
 // unwrapDocument makes a scan read the lists of records, if a text begins like {"operations": [{. The scan then adds
