@@ -49,6 +49,7 @@ func TestOldRunsAreRead(t *testing.T) {
 		}
 		t.Run(id, func(t *testing.T) {
 			old, before := readVerdict(t, run), copyOfRun(t, run)
+			filesBefore := filesBelow(t, run)
 			if !bytes.Contains(list, []byte(id)) {
 				t.Errorf("serve does not list it: %s", list)
 			}
@@ -71,6 +72,9 @@ func TestOldRunsAreRead(t *testing.T) {
 			lacksCauses := strings.Contains(out, "the causes of anomalies") && !causesNeedNodes(t, run)
 			if !slices.Contains(exitCodesOfStoredRun(old), code) || lacksCauses {
 				t.Errorf("check: exit code %d, %s", code, out)
+			}
+			if !maps.Equal(filesBelow(t, run), filesBefore) {
+				t.Error("looking at the run has changed its files")
 			}
 			saveTodaysVerdict(t, run)
 			// A release may have passed a run whose faults missed their aim. That doubt takes back what held, and no more.
@@ -125,7 +129,7 @@ func causesNeedNodes(t *testing.T, dir string) bool {
 	return run.Info.System == "push" && run.Info.Deployment == "local"
 }
 
-// saveTodaysVerdict replaces the verdict of a run, which check does only if the answer has changed.
+// saveTodaysVerdict replaces the verdict of a run, which no command does.
 func saveTodaysVerdict(t *testing.T, dir string) {
 	t.Helper()
 	run, err := runs.Open(dir)

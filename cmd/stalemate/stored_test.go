@@ -177,7 +177,7 @@ func nothingIsLost(t *testing.T, before, after string) {
 
 // causesAreKeptOrCorrected compares the causes of a run before and after check. Earlier releases said "never sent" of a
 // push that was sent a moment after the read, which is lag. They also gave causes of lag below a divergence. Check
-// corrects both, and keeps the former verdict if it drops a cause.
+// corrects both.
 func causesAreKeptOrCorrected(t *testing.T, before, after string) {
 	t.Helper()
 	now := readVerdict(t, after)
@@ -190,9 +190,6 @@ func causesAreKeptOrCorrected(t *testing.T, before, after string) {
 		case is == was:
 		case is == toys.CauseLag && mayBeLag && !now.HasDivergence():
 		case is == "" && mayBeLag && now.HasDivergence() && !explainsDivergence:
-			if fileIn(t, after, "verdict.former.json") != fileIn(t, before, runs.VerdictFile) {
-				t.Errorf("the cause of %s is gone, and the verdict that had it was not kept", proof)
-			}
 		default:
 			t.Errorf("the cause of %s was %q, and is %q", proof, was, is)
 		}
@@ -251,20 +248,19 @@ func TestStoredCausesOutliveTheSimulator(t *testing.T) {
 			}
 		}
 
-		// If check has changed the answer, it has kept the original verdict, and would take the causes from there.
-		if err := os.RemoveAll(filepath.Join(run, "verdict.former.json")); err != nil {
-			t.Fatal(err)
-		}
+		// Releases up to 768dd9df moved the original verdict there when they replaced it.
+		write(t, run, "verdict.former.json", fileIn(t, old, runs.VerdictFile))
 		replaceInFile(t, run, runs.VerdictFile, `"index": `, `"index": 9`) // as if the checker chose other proofs
-		former := fileIn(t, run, runs.VerdictFile)
-		for range 2 {
-			saveTodaysVerdict(t, run)
-			if got := causesByProof("", readVerdict(t, run)); len(got) > 0 {
-				t.Errorf("%s: causes of other anomalies were taken: %v", old, got)
-			}
-			if fileIn(t, run, "verdict.former.json") != former {
-				t.Errorf("%s: the verdict with the causes was not kept", old)
-			}
+		saveTodaysVerdict(t, run)
+		if diff := cmp.Diff(want, causesByProof("", readVerdict(t, run))); diff != "" {
+			t.Errorf("%s, from the former verdict (-then +now):\n%s", old, diff)
+		}
+
+		removeFiles(t, filepath.Join(run, "verdict.former.json"))
+		replaceInFile(t, run, runs.VerdictFile, `"index": `, `"index": 9`)
+		saveTodaysVerdict(t, run)
+		if got := causesByProof("", readVerdict(t, run)); len(got) > 0 {
+			t.Errorf("%s: causes of other anomalies were taken: %v", old, got)
 		}
 	}
 }
@@ -480,7 +476,7 @@ func TestStoredLogsOfRolesAndMessagesGiveTheSameResult(t *testing.T) {
 	const staleLeader = "--require ordered-lag --fail-on stale-leader"
 	for pattern, flags := range map[string]string{
 		"roles/requests.log": staleLeader, "roles/history.jsonl": staleLeader,
-		"messages/messages.csv": "", "jobs/jobs.log": "", "jobs/history.jsonl": "",
+		"messages/messages.csv": "", "jobs/jobs.log": "", "jobs/history.jsonl": "", "lock/lock.log": "",
 	} {
 		for _, name := range stored(t, pattern) {
 			dir := filepath.Dir(name)
@@ -590,6 +586,9 @@ func TestStoredHistoriesAreReadWithoutTheirRuns(t *testing.T) {
 		got, err := migrate.ParseVerdict([]byte(out), name)
 		if err != nil {
 			t.Fatal(err, out)
+		}
+		if len(want.Doubts) > 0 && verdicts.IsRunDoubt(want.Doubts[0].Code) { // only run.json shows that, such as a missed race
+			got.Doubt(want.Doubts[0].Code, want.Doubts[0].Text)
 		}
 		if got.Class != want.Class || got.StaleReads != want.StaleReads || !maps.Equal(got.AnomalyCounts, want.AnomalyCounts) {
 			t.Errorf("%s was %s with %v, and is %s with %v", name, want.Class, want.AnomalyCounts, got.Class, got.AnomalyCounts)
