@@ -59,7 +59,7 @@ func readBothWays(t *testing.T, text string) bool {
 	t.Helper()
 	read := func(drafts bool) (all []string, err error) {
 		var b Builder
-		lines := batch{text: slices.Grow([]byte(text), draftSlack), closing: -1}
+		lines := batch{text: slices.Grow([]byte(text), draftSlack)}
 		lines.decode(nil, drafts)
 		err = lines.give(func(e *decoded) error { return b.add(&e.Event, e.line, &e.draft) })
 		clear(lines.text) // the Builder may keep none of it

@@ -71,7 +71,7 @@ func TestManyWorkersReadAsOne(t *testing.T) {
 		b := newBatch(nil)
 		b.text = text
 		b.decode(new(interner), false)
-		one := lineTaker{take: want.take, closing: -1}
+		one := lineTaker{take: want.take}
 		one.err = one.batch(b)
 		want.end(one.ending())
 		if want.Err == "" {

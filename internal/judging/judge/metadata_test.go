@@ -27,6 +27,7 @@ func runWithMetadata(metadata string) fstest.MapFS {
 {"time":2,"process":0,"type":"ok","f":"write","value":1}
 {"time":3,"process":0,"type":"invoke","f":"read"}
 {"time":4,"process":0,"type":"ok","f":"read","value":1}
+{"end":true,"events":4}
 `, runs.Finished)
 	info := files[runs.InfoFile]
 	info.Data = []byte(`{"metadata": {` + twoCopies + metadata + `}, ` + string(info.Data[1:]))
