@@ -3,8 +3,8 @@
 # Each shard uploads its folder, whatever it has found. The merge decides the result: it fails on a
 # finding, and if a shard is missing or did not finish.
 #
-# The merged folder is cached, and the next night goes on from it with the crash points that are left. It keeps
-# its findings, so change HUNT when you test another version or have fixed a bug.
+# The merged folder is cached, and the next night goes on from it with the crash points that are left. It replays
+# the findings of earlier nights, which count only if they still show. To begin with nothing, change HUNT.
 name: hunt
 on:
   schedule:
@@ -13,7 +13,7 @@ on:
 permissions:
   contents: read
 env:
-  HUNT: etcd-3.7.4
+  HUNT: etcd
 jobs:
   shard:
     runs-on: ubuntu-latest

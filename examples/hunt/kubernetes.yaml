@@ -8,7 +8,8 @@
 # the reports are in /results/JOB/merged.
 #
 # /results/latest links to the last merged folder, from which the next night goes on with the crash points that
-# are left. It keeps its findings, so remove the link when you test another version or have fixed a bug.
+# are left. It replays the findings of earlier nights, which count only if they still show. To begin with
+# nothing, remove the link.
 #
 # The servers run as processes in each pod, so the image needs them and a shell:
 #

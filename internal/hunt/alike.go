@@ -98,6 +98,15 @@ type Variant struct {
 // add adds what a trial or a shard has found, and returns the finding to which it belongs. That is
 // f itself if it is new, or worse than what was seen so far.
 func (s *State) add(f *Finding) *Finding {
+	owner := s.addOrJoin(f)
+	if owner == f {
+		s.chooseFolder(f)
+	}
+	return owner
+}
+
+// addOrJoin is like add, but may leave a new finding with the folder of another.
+func (s *State) addOrJoin(f *Finding) *Finding {
 	old := s.findingFor(f.Symptom)
 	f.Number = 0
 	if old != nil && (f.CrashAt != nil || old.CrashAt != nil) {
@@ -105,9 +114,6 @@ func (s *State) add(f *Finding) *Finding {
 		if i := slices.IndexFunc(alike, f.hasPointOf); i >= 0 {
 			old = alike[i]
 		} else if len(alike) < maxFindingsOfSymptom {
-			for _, g := range alike {
-				f.Number = max(f.Number, g.Number+1, 2)
-			}
 			s.Findings = append(s.Findings, f)
 			return f
 		}
@@ -152,7 +158,7 @@ func (s *State) findingsLike(f *Finding) []*Finding {
 
 // shouldReplace reports whether a finding is a worse degree of another, on which no work would be lost.
 func (f *Finding) shouldReplace(old *Finding) bool {
-	return f.isWorseThan(old.Symptom) && old.Shrinking == 0 && old.Repeats == 0
+	return f.isWorseThan(old.Symptom) && old.Shrinking == 0 && old.Repeats == 0 && old.FirstRun == ""
 }
 
 func (f *Finding) mergeVariants(other *Finding) {

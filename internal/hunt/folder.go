@@ -67,11 +67,15 @@ func Read(dir string) (*State, error) {
 		return nil, refusedErrorf("%s: expected the JSON of a hunt: %w", file, err)
 	case len(s.Shards) == 0 || slices.Min(s.Shards) < 0 || slices.Max(s.Shards) >= s.Of:
 		return nil, refusedErrorf("%s: expected shards from 0 to n-1, found %v of %d", file, s.Shards, s.Of)
-	case slices.Contains(s.Findings, nil) || slices.ContainsFunc(s.keptRuns(), func(run string) bool { return !filepath.IsLocal(run) || run != filepath.Base(run) }):
+	case slices.Contains(s.Findings, nil) || slices.Contains(s.OldFindings, nil) || slices.ContainsFunc(s.keptRuns(), isNoFolderName):
 		return nil, refusedErrorf("%s: expected each finding and sample to name a folder in %s", file, runsDir)
+	case slices.ContainsFunc(s.allFindings(), func(f *Finding) bool { return f.Recovery != nil && f.CrashAt == nil }):
+		return nil, refusedErrorf("%s: expected each finding of a crash image to name its crash", file)
 	}
 	return s, nil
 }
+
+func isNoFolderName(name string) bool { return !filepath.IsLocal(name) || name != filepath.Base(name) }
 
 func (s *State) runDir(name string) string { return filepath.Join(s.dir, runsDir, name) }
 
@@ -114,32 +118,46 @@ func (s *State) save() error {
 		return err
 	}
 	for _, f := range s.Findings {
-		dir := s.findingDir(f)
-		err = errors.Join(err, os.MkdirAll(dir, 0o777), writeIfChanged(dir, reportFile, s.markdownReport(f)))
-		if f.hasSchedule() {
-			err = errors.Join(err, writeIfChanged(dir, runs.ScheduleFile, s.scheduleFile(f)))
-		}
-		if f.hasImage() {
-			err = errors.Join(err, s.saveImage(f))
-		}
-		if s.PlainSchedule(f) != "" {
-			err = errors.Join(err, writeIfChanged(dir, plainScheduleFile, s.plainFaults(f)))
-		} else { // shrinking may have left no fault
-			err = errors.Join(err, os.RemoveAll(filepath.Join(dir, plainScheduleFile)))
-		}
-		if text := f.policyText(); text != "" {
-			err = errors.Join(err, writeIfChanged(dir, PolicyBeside(runs.ScheduleFile), text))
-		}
-		for _, v := range f.Variants { // which may have been a finding
-			if v.name() != "" && !slices.ContainsFunc(s.Findings, func(g *Finding) bool { return g.name() == v.name() }) {
-				err = errors.Join(err, os.RemoveAll(filepath.Join(s.dir, findingsDir, v.name())))
-			}
-		}
+		err = errors.Join(err, s.saveFinding(f, f.Standing()), s.removeFoldersOfVariants(f))
+	}
+	for _, f := range s.OldFindings {
+		err = errors.Join(err, s.asOf(f).saveFinding(&f.Finding, f.Standing()+"\n"+f.Status()))
 	}
 	entries, _ := os.ReadDir(s.runDir(""))
 	for _, e := range entries {
 		if keptRunName.MatchString(e.Name()) && !slices.Contains(s.keptRuns(), e.Name()) {
 			err = errors.Join(err, os.RemoveAll(s.runDir(e.Name())))
+		}
+	}
+	return err
+}
+
+// saveFinding writes the folder of a finding. Its report begins with introduction.
+func (s *State) saveFinding(f *Finding, introduction string) error {
+	dir := s.findingDir(f)
+	err := errors.Join(os.MkdirAll(dir, 0o777), writeIfChanged(dir, reportFile, s.markdownReport(f, introduction)))
+	if f.hasSchedule() {
+		err = errors.Join(err, writeIfChanged(dir, runs.ScheduleFile, s.scheduleFile(f)))
+	}
+	if f.hasImage() {
+		err = errors.Join(err, s.saveImage(f))
+	}
+	if s.PlainSchedule(f) != "" {
+		err = errors.Join(err, writeIfChanged(dir, plainScheduleFile, s.plainFaults(f)))
+	} else { // shrinking may have left no fault
+		err = errors.Join(err, os.RemoveAll(filepath.Join(dir, plainScheduleFile)))
+	}
+	if text := f.policyText(); text != "" {
+		err = errors.Join(err, writeIfChanged(dir, PolicyBeside(runs.ScheduleFile), text))
+	}
+	return err
+}
+
+// removeFoldersOfVariants removes the folders that a finding's variants had while they were findings.
+func (s *State) removeFoldersOfVariants(f *Finding) (err error) {
+	for _, v := range f.Variants {
+		if v.name() != "" && !slices.ContainsFunc(s.allFindings(), func(g *Finding) bool { return g.name() == v.name() }) {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(s.dir, findingsDir, v.name())))
 		}
 	}
 	return err

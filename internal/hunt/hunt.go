@@ -7,11 +7,9 @@
 package hunt
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -19,12 +17,12 @@ import (
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/systems"
-	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 // Hunt is a search and its limits.
 type Hunt struct {
 	Subject
+	Files         Tested // see TestedFiles
 	Lab           lab.Lab
 	Required      judge.Options // the policy, and the conditions of flags
 	Dir           string
@@ -43,6 +41,8 @@ type Hunt struct {
 	// StopOnViolation ends the search at the first finding that is new.
 	StopOnViolation bool
 	Say             func(format string, a ...any)
+	// HasConfirmedFaults is set if the user had to agree to the faults of Subject, since they harm the user's own nodes.
+	HasConfirmedFaults bool
 	// Given, if not nil, is played Plays times in place of random trials.
 	Given *Trial
 	Plays int
@@ -109,6 +109,9 @@ func (h *Hunt) Run(ctx context.Context) (*State, error) {
 	}
 	s := h.state
 	if err = h.clearScratch(); err == nil {
+		err = h.replayOldFindings(ctx)
+	}
+	if err == nil {
 		err = h.runSearch(ctx)
 	}
 	for _, f := range s.Findings {
@@ -124,34 +127,3 @@ func (h *Hunt) Run(ctx context.Context) (*State, error) {
 	}
 	return s, errors.Join(err, s.save(), h.clearScratch())
 }
-
-// loadOrCreateState resumes the hunt in h.Dir with the time that is left, or begins a new one. A finished hunt
-// keeps its findings, and searches for the whole of h.For again. A merged hunt, or another shard, begins a new round.
-func (h *Hunt) loadOrCreateState() error {
-	s, err := Read(h.Dir)
-	switch {
-	case errors.Is(err, errNoHunt):
-		s = &State{Format: format, Subject: h.Subject, Seed: h.seedOrRandom(), Shards: []int{h.Shard}, Of: h.Shards, dir: h.Dir}
-		h.Say("hunt %s, seed %d", h.Dir, s.Seed)
-	case err != nil:
-		return err
-	case s.Subject.String() != h.Subject.String() || (h.Seed != 0 && h.Seed != s.Seed && s.isShard(h.Shard, h.Shards)):
-		return refusedErrorf("%s holds another hunt (%v, seed %d): use the same flags, or another --out", h.Dir, s.Subject, s.Seed)
-	case !s.isShard(h.Shard, h.Shards):
-		s.beginRound(h.Shard, h.Shards)
-		s.Seed = h.seedOrRandom()
-		h.Say("going on with %s after %s and %s", h.Dir, english.Count(s.Earlier.Trials.sum(), "trial"), english.Count(len(s.Findings), "finding"))
-	default:
-		h.Say("resuming %s after %s and %s", h.Dir, english.Count(s.Covered.Trials.sum(), "trial"), english.Count(len(s.Findings), "finding"))
-	}
-	if s.Finished {
-		s.Finished = false
-		s.Spent = 0
-	}
-	s.whyOfSample = map[string]string{}
-	s.replay = h.Replay
-	h.state = s
-	return s.save()
-}
-
-func (h *Hunt) seedOrRandom() int64 { return cmp.Or(h.Seed, 1+int64(rand.Uint32())) }

@@ -70,6 +70,7 @@ func fake(dir string, bug func(Trial) []Symptom) *Hunt {
 	h.play = func(_ context.Context, t Trial, _ bool) (o trialOutcome, err error) {
 		clock = clock.Add(time.Minute)
 		o = trialOutcome{result: passed, symptoms: bug(t), played: t.Faults, evidence: func(Symptom) (string, time.Duration, []Fault) { return "the proof", 0, nil }}
+		o.covered.Faults = counts{"any": t.faultCount()}
 		scratch := filepath.Join(dir, scratchDir)
 		if err = os.MkdirAll(scratch, 0o777); err == nil {
 			o.store, err = os.MkdirTemp(scratch, "")
@@ -94,7 +95,7 @@ func planted(t Trial) []Symptom {
 
 func checkPlanted(t *testing.T, s *State, trials int) {
 	t.Helper()
-	if len(s.Findings) != 2 || s.Covered.Trials.sum() != trials || !s.Finished {
+	if len(s.Findings) != 2 || s.Total().Trials.sum() != trials || !s.Finished {
 		t.Fatal(s.Summary(reports.TextOptions{}))
 	}
 	known, f := s.Findings[0], s.Findings[1]
@@ -110,8 +111,15 @@ func checkPlanted(t *testing.T, s *State, trials int) {
 	}
 	kept, _ := filepath.Glob(s.runDir("*"))
 	data, _ := filepath.Glob(s.runDir("*/nodes/*/*"))
-	if !slices.Equal(kept, slices.Sorted(slices.Values(s.Decisive()))) || data != nil {
-		t.Errorf("kept %v and %v, expected %v", kept, data, s.Decisive())
+	want := s.Decisive()
+	for _, f := range s.Findings {
+		if f.FirstRun != "" {
+			want = append(want, s.runDir(f.FirstRun))
+		}
+	}
+	slices.Sort(want)
+	if !slices.Equal(kept, slices.Compact(want)) || data != nil {
+		t.Errorf("kept %v and %v, expected %v", kept, data, want)
 	}
 }
 
@@ -192,7 +200,7 @@ func TestShardsDivideTheTrialsAndMerge(t *testing.T) {
 	refused(Merge(t.TempDir(), []string{dirs[0], dirs[0]}))
 	refused(Merge(dirs[0], dirs))
 	other := fake(dirs[0], planted)
-	other.Faults = "kill"
+	other.Target = "etcd"
 	refused(other.Run(t.Context()))
 	refused(fake(filepath.Dir(dirs[0]), planted).Run(t.Context()))
 	const head = `{"format":1,"shards":[0],"of":1,`

@@ -39,6 +39,7 @@ type trialOutcome struct {
 	length    []Flag // the flag that sets the length of the run, if it needs one, and the flags that the lab chose
 	covered   Coverage
 	required  *runs.Required
+	versions  Tested
 	evidence  func(Symptom) (markdown string, moment time.Duration, suspects []Fault)
 	// saved is nil unless the trial has saved images, and nobody has taken them yet.
 	saved          *crashimage.Set

@@ -68,6 +68,7 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o trialOutcome, 
 		return o, r.Failure
 	}
 	o.dir = r.Run.Dir
+	o.versions = testedVersions(r.Run.Info.Versions)
 	o.stalled = r.Stalled
 	schedule, _ := os.ReadFile(r.Run.Path(runs.ScheduleFile)) // a run without faults has none
 	o.played = t.playedFaults(schedule, settingsOf(x))

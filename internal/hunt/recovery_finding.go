@@ -38,12 +38,11 @@ func (f *Finding) hasImage() bool { return f.Recovery != nil && f.Recovery.WhyNo
 // hasSchedule reports whether the faults of a finding's trial have shown it.
 func (f *Finding) hasSchedule() bool { return f.Recovery == nil || f.Recovery.Scheduled }
 
-// recordRecovery saves the outcome of a recovery.
-func (r *searcher) recordRecovery(j *trialJob) error {
-	s := r.state
-	name := "recovery from trial " + fmt.Sprint(j.number)
+// recordRecovery saves the outcome of a recovery. name is what the progress calls it.
+func (h *Hunt) recordRecovery(j *trialJob, name string) error {
+	s := h.state
 	if len(j.symptoms) == 0 {
-		r.Say("  %s %s", name, strings.TrimSuffix(j.result+": "+j.describeFailure(), ": "))
+		h.Say("  %s %s", name, strings.TrimSuffix(j.result+": "+j.describeFailure(), ": "))
 		if sample := recoverySample(j.result); sample != "" {
 			s.setSampleRun(sample, j.name())
 			s.whyOfSample[sample] = j.describeFailure()
@@ -56,16 +55,16 @@ func (r *searcher) recordRecovery(j *trialJob) error {
 		}
 	}
 	for _, symptom := range j.symptoms {
-		schedule := j.source.scheduleFor(*j.recovery, r.writeTimeout(j.Flags))
+		schedule := j.source.scheduleFor(*j.recovery, h.writeTimeout(j.Flags))
 		f := &Finding{Symptom: symptom, Seen: 1, After: s.Covered.Time, Drawn: schedule.faultCount(), CrashAt: &j.recovery.Crashes[0]}
 		f.setExample(schedule, j.trialOutcome)
 		f.Length = nil
 		f.Suspects = nil
 		f.Recovery = &Recovery{Run: f.Run, WhyNoImage: whyNoImage, Flags: j.Flags, MajorityFirst: j.recovery.MajorityFirst}
 		if s.add(f) == f {
-			r.Say("  %s found: %v", name, symptom)
+			h.Say("  %s found: %v", name, symptom)
 		} else {
-			r.Say("  %s again: %v", name, symptom)
+			h.Say("  %s again: %v", name, symptom)
 		}
 	}
 	if len(j.symptoms) > 0 && whyNoImage == "" && slices.Contains(s.keptRuns(), j.name()) {
@@ -123,6 +122,20 @@ func (s *imageSource) scheduleFor(r crashimage.Recovery, writeTimeout time.Durat
 		{At: end + timeStep, For: writeTimeout, What: nemesis.Recovered.Await()},
 	})
 	return Trial{Flags: s.trial.Flags, Faults: lines}
+}
+
+// trialOfImage returns the trial that has saved the image of a finding without a schedule. It undoes scheduleFor.
+func (f *Finding) trialOfImage() Trial {
+	const closingLines = 2
+	crashLines := 1
+	if f.Recovery.MajorityFirst {
+		crashLines = 2
+	}
+	lines := f.Trial.Faults
+	if len(lines) < crashLines+closingLines { // only if hunt.json was edited
+		return f.Trial
+	}
+	return Trial{Flags: f.Trial.Flags, Faults: lines[crashLines : len(lines)-closingLines]}
 }
 
 // imageFlag returns the flag that starts a run from the image in dir.

@@ -97,7 +97,7 @@ func (r *searcher) finishRecovery(j *trialJob) error {
 		}
 		covered.addRecovery(tried)
 	}
-	return r.recordRecovery(j)
+	return r.recordRecovery(j, fmt.Sprint("recovery from trial ", j.number))
 }
 
 // dropUnfit gives up the recoveries of a source that would fail for the same reason as one whose control has, or that did not run.

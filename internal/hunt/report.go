@@ -133,10 +133,10 @@ func (f *Finding) Standing() string {
 }
 
 // markdownReport returns a finding as Markdown, for the system's bug tracker.
-func (s *State) markdownReport(f *Finding) string {
+func (s *State) markdownReport(f *Finding, introduction string) string {
 	title := strings.ReplaceAll(inert.Text(s.Subject.Target+": "+f.String()), "`", "'")
 	text := "# `" + title + "`\n\nFound by stalemate, which runs clients against a cluster, injects faults and checks what the clients saw.\n"
-	text += f.Standing() + "\n"
+	text += inert.Lines(introduction) + "\n"
 	if f.hasImage() {
 		text += markdownSection("Command for the nodes' files in "+crashimage.FileName, s.imageCommand(f, ""))
 	}
@@ -210,7 +210,7 @@ func (s *State) Results() []string {
 
 // Troubled names the last run of each result that is neither a pass nor a finding.
 func (s *State) Troubled() (lines []string) {
-	for _, result := range []string{undecided, misread, unformed, failed, troubledRecovery} {
+	for _, result := range []string{undecided, suspected, misread, unformed, failed, troubledRecovery} {
 		title := "trial, " + result
 		if result == troubledRecovery {
 			title = result
@@ -260,6 +260,11 @@ func (s *State) Summary(style reports.TextOptions) string {
 			fmt.Fprintf(&b, "  run     %s\n", s.runDir(v.Run))
 		}
 	}
+	for _, f := range s.OldFindings {
+		fmt.Fprintf(&b, "\nFound earlier: %v\n", f.Symptom)
+		say("%s", f.Status())
+		fmt.Fprintf(&b, "  report  %s\n  run     %s\n", filepath.Join(s.findingDir(&f.Finding), reportFile), s.runDir(f.Run))
+	}
 	b.WriteString("\n")
 	if c.Operations == 0 { // as in an election
 		say("Trials: %v.", c.Trials)
@@ -276,8 +281,11 @@ func (s *State) Summary(style reports.TextOptions) string {
 		say("Recoveries from crash images: %v.", c.Recoveries)
 	}
 	total := s.Total()
-	if s.Earlier != nil {
-		say("With %s, the hunt has had %s in %v.", english.Count(s.Round, "earlier round"), english.Count(total.Trials.sum(), "trial"), total.Time.Round(time.Second))
+	if total.Trials.sum() > c.Trials.sum() {
+		say("With earlier commands, which do not count for the result, the hunt has had %s in %v.", english.Count(total.Trials.sum(), "trial"), total.Time.Round(time.Second))
+	}
+	if s.Outdated != nil {
+		say("Before the last change of what is tested, the hunt had %s.", english.Count(s.Outdated.Trials.sum(), "trial"))
 	}
 	b.WriteString(total.crashPointTable())
 	if estimate := total.timeToFullCoverage(s.hasFindingAt); estimate != "" {
@@ -286,10 +294,13 @@ func (s *State) Summary(style reports.TextOptions) string {
 	for _, line := range s.Troubled() {
 		b.WriteString(line + "\n")
 	}
+	for _, line := range s.leftOutShards {
+		say("%s", line)
+	}
 	if len(s.Shards) < s.Of {
 		say("Of %d shards, this covers only %v.", s.Of, s.Shards)
 	}
-	if !s.Finished {
+	if !s.Finished && len(s.leftOutShards) == 0 {
 		say("The hunt did not finish. The command that began it resumes it.")
 	}
 	return b.String()

@@ -26,7 +26,7 @@ func TestAPlayRequiresWhatTheTrialRequired(t *testing.T) {
 	must(t, err)
 	f := s.Findings[0]
 	const want = "--schedule=schedule.txt --fail-on=stale-leader --max-overlap=1s --policy=schedule.policy.yaml\n"
-	if report := s.markdownReport(f); !strings.Contains(report, want) || !strings.Contains(report, policy) {
+	if report := s.markdownReport(f, ""); !strings.Contains(report, want) || !strings.Contains(report, policy) {
 		t.Errorf("expected %q and the policy in\n%s", want, report)
 	}
 	if kept, err := os.ReadFile(filepath.Join(s.findingDir(f), "schedule.policy.yaml")); string(kept) != policy {

@@ -44,7 +44,7 @@ type searcher struct {
 	done       chan *trialJob
 	failures   int       // in a row
 	unchecked  int       // trials in a row whose crash left nothing to check
-	earlier    int       // findings from before a resume
+	earlier    int       // findings that replays have shown
 	firstTrial int       // State.Begun at the start or the resume
 	saved      time.Time // when the state last was
 	// endOfTrials is the Unix time in nanoseconds after which the running trials begin no more moves.
@@ -151,7 +151,6 @@ func (r *searcher) hasRoom() bool {
 
 func (r *searcher) nextTrial(ctx context.Context) (j *trialJob, err error) {
 	s := r.state
-	s.Begun = max(s.Begun, s.Covered.Trials.sum())
 	j = &trialJob{number: s.Begun*r.Shards + r.Shard}
 	if j.Trial, err = r.generateTrial(ctx, s.Seed, j.number, r.sizeOfTrial(), s.Begun > 0 && r.failures == 0); err != nil {
 		return nil, err
@@ -228,6 +227,7 @@ func (r *searcher) finishTrial(ctx context.Context, j *trialJob) error {
 		return nil
 	}
 	s := r.state
+	r.recordTested(j.versions)
 	isRepeated := r.doubtStall(j)
 	if j.source != nil {
 		if isRepeated && len(j.symptoms) == 0 {
@@ -334,6 +334,14 @@ func (r *searcher) recordOutcome(j *trialJob) error {
 			return nil
 		}
 	}
+	r.addFindings(j, fmt.Sprint("trial ", j.number))
+	r.saved = r.now()
+	return s.saveWithRun(j.trialOutcome)
+}
+
+// addFindings adds the symptoms of a trial to the findings. name is what the progress calls the trial.
+func (h *Hunt) addFindings(j *trialJob, name string) {
+	s := h.state
 	t := Trial{Flags: j.Flags, Faults: j.played}
 	for _, symptom := range j.symptoms {
 		f := &Finding{Symptom: s.withoutKnownPaths(symptom), Seen: 1, After: s.Covered.Time, Drawn: t.faultCount()}
@@ -344,18 +352,16 @@ func (r *searcher) recordOutcome(j *trialJob) error {
 		if n := len(f.Suspects); n > 0 && f.Moment > 0 { // later moves came after the proof
 			f.Trial.Faults = upTo(t.Faults, f.Suspects[n-1])
 		}
-		if r.compare != nil { // any other schedule is another run
+		if h.compare != nil { // any other schedule is another run
 			f.played = f.Trial.Faults
 			f.Trial.Faults = j.Faults
 			f.Drawn = j.faultCount()
 		}
 		if s.add(f) == f {
-			r.Say("  trial %d found: %v", j.number, f.Symptom)
+			h.Say("  %s found: %v", name, f.Symptom)
 		} else {
-			r.Say("  trial %d again: %v", j.number, symptom)
-			r.blameLastFaults(f)
+			h.Say("  %s again: %v", name, symptom)
+			h.blameLastFaults(f)
 		}
 	}
-	r.saved = r.now()
-	return s.saveWithRun(j.trialOutcome)
 }

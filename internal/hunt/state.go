@@ -16,7 +16,7 @@ import (
 // format is the version of hunt.json.
 const format = migrate.HuntFormat
 
-// Subject is what is hunted. Only hunts of the same subject resume and merge.
+// Subject is what is hunted. Only hunts of the same target resume and merge.
 type Subject struct {
 	Target string `json:"target"` // a system's name or an experiment file
 	Flags  []Flag `json:"flags"`  // that the user gave
@@ -34,29 +34,41 @@ func (s Subject) String() string {
 type State struct {
 	Format  int     `json:"format"`
 	Subject Subject `json:"subject"`
-	Seed    int64   `json:"seed"`
-	Shards  []int   `json:"shards"`
-	Of      int     `json:"of"`
-	// Round counts the earlier rounds, and Earlier is what they have covered. All other fields but Findings are
-	// about this round. Merged is set for the result of Merge.
-	Round   int       `json:"round,omitempty"`
-	Earlier *Coverage `json:"earlier,omitempty"`
-	Merged  bool      `json:"merged,omitempty"`
+	Tested  Tested  `json:"tested,omitempty"`
+	// Started is when the last command began.
+	Started time.Time `json:"started,omitzero"`
+	Seed    int64     `json:"seed"`
+	Shards  []int     `json:"shards"`
+	Of      int       `json:"of"`
+	// Round counts the earlier rounds since the last change of what is tested, and Earlier is what they have covered.
+	// Outdated is what was covered before that change, and Resumed what earlier commands have covered in this round.
+	// Merged is set for the result of Merge.
+	Round    int       `json:"round,omitempty"`
+	Earlier  *Coverage `json:"earlier,omitempty"`
+	Outdated *Coverage `json:"outdated,omitempty"`
+	Resumed  *Coverage `json:"resumed,omitempty"`
+	Merged   bool      `json:"merged,omitempty"`
 	// Spent is how long it has searched since it last finished.
 	Spent    time.Duration `json:"spent_ns"`
 	Finished bool          `json:"finished"`
 	// Begun counts the trials that were drawn. A kill loses the trials in progress.
-	Begun    int        `json:"begun,omitempty"`
+	Begun int `json:"begun,omitempty"`
+	// Covered, Findings and Samples are about the last command, or that of each shard. They decide the result.
 	Covered  Coverage   `json:"covered"`
 	Findings []*Finding `json:"findings,omitempty"`
 	// Samples names the last run of each result other than a finding.
 	Samples map[string]string `json:"samples,omitempty"`
+	// OldFindings and OldSamples are what earlier commands have left.
+	OldFindings []*OldFinding     `json:"old_findings,omitempty"`
+	OldSamples  map[string]string `json:"old_samples,omitempty"`
 
 	// whyOfSample has the reasons for the results of the samples that this process has kept.
 	whyOfSample map[string]string
 	ignored     []Variant
 	dir         string
 	replay      Replay
+	// leftOutShards has a sentence for each folder that Merge could not count as a shard.
+	leftOutShards []string
 }
 
 // Finding is a symptom and the smallest trial that has shown it.
@@ -82,6 +94,8 @@ type Finding struct {
 	Trial  Trial  `json:"trial"`
 	Length []Flag `json:"length,omitempty"`
 	Run    string `json:"run"`
+	// FirstRun is set once a later command has taken over the finding. It was Run until then.
+	FirstRun string `json:"first_run,omitempty"`
 	// Required is what was required of the run. A replay of the finding requires it too.
 	Required *runs.Required `json:"required,omitempty"`
 	// Unchecked is set if the run has no history that could be checked.
@@ -152,8 +166,12 @@ func (s *State) setSampleRun(result, run string) {
 // keptRuns names the runs that are kept.
 func (s *State) keptRuns() []string {
 	names := slices.Collect(maps.Values(s.Samples))
-	for _, f := range s.Findings {
+	names = slices.AppendSeq(names, maps.Values(s.OldSamples))
+	for _, f := range s.allFindings() {
 		names = append(names, f.Run)
+		if f.FirstRun != "" {
+			names = append(names, f.FirstRun)
+		}
 		if f.Recovery != nil {
 			names = append(names, f.Recovery.Run)
 		}
@@ -241,6 +259,16 @@ func (c *Coverage) add(o Coverage) {
 	for name, k := range o.Kinds {
 		c.addKind(name, k)
 	}
+}
+
+// sumOfCoverage returns the sum of some parts, which may be nil.
+func sumOfCoverage(parts ...*Coverage) (sum Coverage) {
+	for _, part := range parts {
+		if part != nil {
+			sum.add(*part)
+		}
+	}
+	return sum
 }
 
 type counts map[string]int

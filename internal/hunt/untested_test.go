@@ -29,7 +29,7 @@ func TestSummariesRepeatWhatTrialsDidNotTest(t *testing.T) {
 	if !strings.Contains(got, "In 2 of 3 trials: a file was spared.") || strings.Contains(got, "Stale-leader") {
 		t.Errorf("after a trial that tested all: %s", got)
 	}
-	if got := s.markdownReport(&Finding{}); !strings.Contains(got, "In 2 of 3 trials: a file was spared") {
+	if got := s.markdownReport(&Finding{}, ""); !strings.Contains(got, "In 2 of 3 trials: a file was spared") {
 		t.Errorf("report: %s", got)
 	}
 }

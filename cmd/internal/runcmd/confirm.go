@@ -66,6 +66,7 @@ func confirmHunt(c *cobra.Command, h *hunt.Hunt, trials *servers.Lab, x *experim
 	if err := confirmHarm(c, x, faults...); err != nil {
 		return err
 	}
+	h.HasConfirmedFaults = x.Confirmed
 	fresh := trials.New
 	trials.New = func() (experiment.Experiment, error) {
 		trial, err := fresh()

@@ -41,7 +41,7 @@ clusters from these crash images.
 When a trial fails, hunt removes the faults that the failure does not need. This
 is called shrinking. Then it repeats the failure, and writes a bug report.
 
-A hunt is saved after each trial. The same command resumes it.
+A hunt is saved after each trial, and the same command goes on with it. Its result rests only on new runs, since the servers may have changed. So it first replays earlier findings, which count only if they still show.
 
 ` + huntCodes
 }
@@ -85,7 +85,7 @@ func canHuntIn(p systems.Place) bool { return p == systems.Processes || p == sys
 //
 // The command's flags write into x, but x itself is never run. Each trial starts from a fresh
 // experiment, and gets the user's settings as a list of flags, h.Flags. The hunt saves that list,
-// and resumes only with the same settings.
+// and begins a new round if the settings change.
 func NewHuntOf(x experiment.Experiment, target string) *cobra.Command {
 	description := x.System.Describe()
 	var trials servers.Lab // runs each trial on real servers
@@ -181,9 +181,19 @@ func NewHuntOf(x experiment.Experiment, target string) *cobra.Command {
 			name += fmt.Sprintf("-%d-of-%d", h.Shard, h.Shards)
 		}
 		h.Dir = cmp.Or(h.Dir, filepath.Join("hunts", name))
+		h.Files = testedFiles(c, &h, &x)
 		return runHunt(c, &h, &trials, *asJSON)
 	}
 	return c
+}
+
+// testedFiles returns the checksums by which a later command notices that the servers have changed.
+func testedFiles(c *cobra.Command, h *hunt.Hunt, x *experiment.Experiment) hunt.Tested {
+	paths := cli.InputFiles(c).Files
+	for _, flag := range h.Flags {
+		paths = append(paths, flag.Value) // such as the program of --etcd
+	}
+	return hunt.TestedFiles(c.Annotations[cli.ExperimentFileAnnotation], strings.Split(x.Compose, "\n"), paths)
 }
 
 // huntSettings returns the settings of an experiment that become flags of hunt. They point into x.
@@ -273,7 +283,7 @@ func newHuntMerge() *cobra.Command {
 		Use: "merge FOLDER...", Short: "Join the shards of a hunt", Args: cli.ExpectArguments(1, -1),
 		Long: `merge joins the folders of a hunt that --shard has spread over several machines.
 It keeps one example of each failure. The result does not pass if a shard is
-missing or not finished.
+missing or not finished, made no trial, or tested other files or versions.
 
 To go on from the result, copy it to the --out of each shard. Their number may change.
 
@@ -329,6 +339,10 @@ func reportHuntResult(c *cobra.Command, s *hunt.State, failed error, isComplete,
 			code = cli.WorseExitCode(code, cli.ExitUndecided)
 			all = append(all, &cli.Reported{Result: judge.Failed(c.CommandPath(), errors.New(f.String()))})
 		}
+	}
+	for _, f := range s.Uncleared() {
+		code = cli.WorseExitCode(code, cli.ExitUndecided)
+		all = append(all, &cli.Reported{Result: judge.Failed(c.CommandPath(), fmt.Errorf("found earlier: %v. %s", f.Symptom, f.Status()))})
 	}
 	// A hunt that failed or is incomplete cannot pass. Add an entry that says so in the reports.
 	if failed == nil && all == nil {
@@ -417,7 +431,7 @@ func judgeKeptRun(c *cobra.Command, dir string, testedStaleLeaders bool) (*cli.R
 	// deposed leader. In a hunt it is enough that some trial tested them, so OneOfMany excuses this
 	// run.
 	o.OneOfMany = true
-	r := judge.Judge(c.Context(), judge.OfRun(run), o)
+	r := judge.Again(c.Context(), judge.OfRun(run), o)
 	// If no trial at all tested them, the hunt must not pass either. Apply the requirements to the
 	// same verdict again without the excuse, so that this run reports the gap for the whole hunt.
 	if !testedStaleLeaders && r.Options.OneOfMany && r.Err == nil && r.RunErr == nil {

@@ -17,10 +17,11 @@ import (
 //	findings[].trial.flags    the flags that the hunt chose for the trial that showed the finding
 //	findings[].length         the flags that are added to those when the finding is replayed, such as time
 //	findings[].required       what was required of the trial's run, which may include the text of a policy
+//	findings[].seen           how many trials showed it, of which findings[].inherited were in earlier rounds
 //	findings[].run            the name of that run, in the hunt's folder "runs"
 
 // HuntFormat is the current version of hunt.json.
-const HuntFormat = 2
+const HuntFormat = 3
 
 // huntFormat returns the format of the hunt.json in a folder.
 func huntFormat(folder fs.FS) format {
@@ -28,6 +29,7 @@ func huntFormat(folder fs.FS) format {
 		name: "a hunt", versionField: "format", current: HuntFormat,
 		steps: map[int]func(object) error{
 			1: func(hunt object) error { return upgradeHunt1(hunt, folder) },
+			2: upgradeHunt2,
 		},
 	}
 }
@@ -52,6 +54,26 @@ func upgradeHunt1(hunt object, folder fs.FS) error {
 			addQuickHandshakes(finding, givenFlags)
 		}
 	})
+	return nil
+}
+
+// upgradeHunt2 turns a hunt of format 2 into format 3, in which "findings" has only what showed in the present round.
+// A finding that a round has only inherited was never replayed, so it moves to "old_findings", with the hunt's subject.
+func upgradeHunt2(hunt object) error {
+	var shown, inherited []object
+	for _, finding := range field[[]object](hunt, "findings") {
+		inheritedCount := field[int](finding, "inherited")
+		if inheritedCount == 0 || field[int](finding, "seen") > inheritedCount {
+			shown = append(shown, finding)
+			continue
+		}
+		setField(finding, "subject", field[object](hunt, "subject"))
+		inherited = append(inherited, finding)
+	}
+	if len(inherited) > 0 {
+		setField(hunt, "findings", shown)
+		setField(hunt, "old_findings", inherited)
+	}
 	return nil
 }
 

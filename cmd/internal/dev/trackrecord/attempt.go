@@ -143,7 +143,10 @@ func (r runner) huntBug(ctx context.Context, b bug) (result, error) {
 	if state, err = r.shrinkFinding(ctx, affected, state, i); err != nil {
 		return got, err
 	}
-	replay, _ := state.Replay(state.Findings[0])
+	if i = matching(state); i < 0 { // the hunt replays a finding before it shrinks it
+		return got, nil
+	}
+	replay, _ := state.Replay(state.Findings[i])
 	var flags []string
 	for _, f := range replay {
 		flags = append(flags, "--"+f.Name+"="+f.Value) // play gives the version last
