@@ -1,8 +1,6 @@
 package main
 
 import (
-	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -30,22 +28,6 @@ func wantCodeIn(t *testing.T, dir, line string, want int) string {
 	return inOneLine(said + out)
 }
 
-// filesBelow returns the content of each file below a folder, by its path.
-func filesBelow(t *testing.T, dir string) map[string]string {
-	t.Helper()
-	files := map[string]string{}
-	err := filepath.WalkDir(dir, func(path string, entry os.DirEntry, err error) error {
-		if err == nil && !entry.IsDir() {
-			files[path] = fileIn(t, "", path)
-		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return files
-}
-
 func TestAStoredFindingOpensWithItsCrashImage(t *testing.T) {
 	t.Parallel()
 	dir := copyOfRun(t, storedFinding)
@@ -65,10 +47,11 @@ func TestAStoredFindingOpensWithItsCrashImage(t *testing.T) {
 	}
 
 	finding := merged.Findings[0]
-	stored := slices.Collect(maps.Values(filesBelow(t, filepath.Join(dir, "hunt/runs"))))
-	for path, content := range filesBelow(t, filepath.Join(dir, "merged/runs")) {
-		if !slices.Contains(stored, content) {
-			t.Errorf("%s is not as it was stored", path)
+	run := strings.TrimSuffix(finding.Run, "-0")
+	for name := range filesBelow(t, filepath.Join(dir, "hunt/runs", run)) {
+		stored := fileIn(t, filepath.Join(storedFinding, "hunt/runs", run), name)
+		if fileIn(t, filepath.Join(dir, "merged/runs", finding.Run), name) != stored {
+			t.Errorf("%s is not as it was stored", name)
 		}
 	}
 
@@ -174,7 +157,7 @@ func TestAHuntFollowsABugAndItsFixWhereverTheyAre(t *testing.T) {
 			}
 			after := filesBelow(t, filepath.Join(dir, "hunt"))
 			for path, content := range before {
-				if after[path] != content {
+				if after["runs/"+path] != content {
 					t.Errorf("%s was changed or removed", path)
 				}
 			}

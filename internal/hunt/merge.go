@@ -103,6 +103,9 @@ func joinShards(out string, shards []*State) (*State, error) {
 			current = append(current, shard)
 		}
 	}
+	if len(current) == 1 && newest.Merged { // as if the only shard of a night could not start
+		all.leaveOut(newest, "it was merged before, and no shard has gone on from it")
+	}
 	all.mergeOldFindings(current, earlier)
 	for _, shard := range current {
 		all.mergeResults(shard)

@@ -353,6 +353,13 @@ func TestAShardWithoutATrialKeepsAMergeFromPassing(t *testing.T) {
 	}
 }
 
+func TestLastNightsMergeAloneDoesNotPassAgain(t *testing.T) {
+	first := merged(t, shardFrom(t, "", 0, "v1", healthy), shardFrom(t, "", 1, "v1", healthy))
+	if again := merged(t, first.dir); !first.Finished || again.Finished {
+		t.Errorf("first %s, and then %s", summaryOf(first), summaryOf(again))
+	}
+}
+
 func TestChecksumsFollowProgramsAndNoOtherFiles(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, content string, mode os.FileMode) {

@@ -345,7 +345,9 @@ func reportHuntResult(c *cobra.Command, s *hunt.State, failed error, isComplete,
 		all = append(all, &cli.Reported{Result: judge.Failed(c.CommandPath(), fmt.Errorf("found earlier: %v. %s", f.Symptom, f.Status()))})
 	}
 	// A hunt that failed or is incomplete cannot pass. Add an entry that says so in the reports.
-	if failed == nil && all == nil {
+	trials, _ := s.Covered.Totals()
+	wouldPassWithoutTrial := code == cli.ExitHolds && trials == 0
+	if failed == nil && (all == nil || wouldPassWithoutTrial) {
 		failed = errors.New("no trial has a result")
 	}
 	if failed != nil {
