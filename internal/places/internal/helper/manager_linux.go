@@ -6,8 +6,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-
-	"github.com/vishvananda/netlink"
 )
 
 // A manager is the main process of a unit that keeps a connection to a server of that unit, as Patroni does to
@@ -36,16 +34,10 @@ func (t socketTable) localPeers() map[uint32]uint32 {
 	for _, s := range t.sockets {
 		inodes[Connection{Near: s.near, Far: s.far}] = s.inode
 	}
-	peers := map[uint32]uint32{}
+	peers, _ := listUnixPeers() // without them, a manager is missed, and kills are refused
 	for c, inode := range inodes {
 		if peer, isLocal := inodes[Connection{Near: c.Far, Far: c.Near}]; isLocal {
 			peers[inode] = peer
-		}
-	}
-	unixSockets, _ := netlink.UnixSocketDiagInfo() // without them, a manager is missed, and kills are refused
-	for _, s := range unixSockets {
-		if s.Peer != nil {
-			peers[s.DiagMsg.INode] = *s.Peer
 		}
 	}
 	return peers
