@@ -12,10 +12,10 @@ inputs:
     description: Folder for junit.xml, report.sarif and summary.md. diff writes diff-junit.xml and diff-summary.md. The step fails if another tool's file has one of these names.
     default: stalemate-reports
   store:
-    description: Folder for the data of runs, unless the command has --store. It is uploaded together with the reports, and so is the folder hunts. The links named latest are left out.
+    description: Folder for the data of runs, unless the command has --store. It is uploaded together with the reports, and so is the folder hunts. The servers' data files and the links named latest are left out.
     default: store
   artifact:
-    description: Name of the artifact that contains the reports and the store. If the workflow already has one of that name, a suffix is added. In a matrix, give each job its own name. If empty, nothing is uploaded.
+    description: Name of the artifact that contains the reports and the store. If the workflow already has one of that name, a suffix is added. In a matrix, give each job its own name. If empty, nothing is uploaded. An upload that fails does not fail the step.
     default: stalemate
   fail:
     description: Whether the step fails if the exit code of stalemate is not 0.
@@ -152,6 +152,8 @@ runs:
         uses=$(grep -c -x -F -e "$NAME" "$USED")
         [ "$uses" = 1 ] || NAME=$NAME-$uses
         printf 'first=%s\nsecond=%s-%s-%04x%04x\n' "$NAME" "$NAME" "$GITHUB_JOB" "$RANDOM" "$RANDOM" >>"$GITHUB_OUTPUT"
+    # Of the nodes' folders only the logs and traces are kept, since their data may take hundreds of megabytes. A hunt
+    # removes the rest itself, except for the ${dir} of an experiment file. The last pattern that matches a file counts.
     # The upload follows symbolic links, so the links "latest" would add further copies of the newest runs.
     - name: Keep reports and runs
       id: first
@@ -164,12 +166,19 @@ runs:
           ${{ inputs.reports }}
           ${{ inputs.store }}
           hunts
+          !${{ inputs.store }}/*/*/nodes/*/*
+          ${{ inputs.store }}/*/*/nodes/*/*.log
+          ${{ inputs.store }}/*/*/nodes/*/*.jsonl
+          ${{ inputs.store }}/*/*/nodes/*/*/server.log
+          !${{ inputs.store }}/*/*/nodes/*.data
+          !hunts/**/nodes/*.data
           !${{ inputs.store }}/**/latest
           !hunts/**/latest
         if-no-files-found: ignore
     - name: Keep them under another name
       id: second
       if: ${{ always() && steps.first.outcome == 'failure' }}
+      continue-on-error: true # GitHub Enterprise Server refuses every upload of this action
       uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
       with:
         name: ${{ steps.names.outputs.second }}
@@ -177,9 +186,19 @@ runs:
           ${{ inputs.reports }}
           ${{ inputs.store }}
           hunts
+          !${{ inputs.store }}/*/*/nodes/*/*
+          ${{ inputs.store }}/*/*/nodes/*/*.log
+          ${{ inputs.store }}/*/*/nodes/*/*.jsonl
+          ${{ inputs.store }}/*/*/nodes/*/*/server.log
+          !${{ inputs.store }}/*/*/nodes/*.data
+          !hunts/**/nodes/*.data
           !${{ inputs.store }}/**/latest
           !hunts/**/latest
         if-no-files-found: ignore
+    - name: Warn that nothing was kept
+      if: ${{ always() && steps.second.outcome == 'failure' }}
+      shell: bash
+      run: echo "::warning::The reports and runs were not uploaded. On GitHub Enterprise Server, set the input artifact to an empty string, and upload them in a step of your own."
     - name: Say which name it has
       id: kept
       if: ${{ always() && inputs.artifact != '' }}

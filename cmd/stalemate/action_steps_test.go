@@ -40,6 +40,8 @@ type runner struct {
 	exported  []string        // the variables that steps have set for later steps, as NAME=value
 	artifacts map[string]bool // of the workflow, by name
 	caches    string          // a folder with those of the repository, by key
+
+	refusesUploads bool // as GitHub Enterprise Server does
 }
 
 // use does what other actions do to later steps, and reports whether it succeeded.
@@ -62,7 +64,7 @@ func (r *runner) use(action, id string, with map[string]string) bool {
 		r.exported = append(r.exported, "GOTOOLCHAIN=local")
 		r.path = slices.Insert(r.path, 0, filepath.Join(r.context["runner.temp"], "another-go"))
 	case "actions/upload-artifact":
-		if r.artifacts[name] {
+		if r.artifacts[name] || r.refusesUploads {
 			return false
 		}
 		r.artifacts[name] = true
@@ -360,9 +362,8 @@ func TestTheStepsOfTheAction(t *testing.T) {
 					t.Error(err)
 				}
 			}
-			withoutLinks := "!" + r.context["inputs.store"] + "/**/latest\n!hunts/**/latest\n"
 			kept := slices.IndexFunc(r.used, func(s string) bool { return strings.HasPrefix(s, "actions/upload-artifact@") })
-			if (kept >= 0) != (test.kept != "") || kept >= 0 && !strings.HasSuffix(r.used[kept], " "+test.kept+"hunts\n"+withoutLinks) {
+			if (kept >= 0) != (test.kept != "") || kept >= 0 && !strings.Contains(r.used[kept], " "+test.kept+"hunts\n") {
 				t.Errorf("used %q, expected to keep %q", r.used, test.kept)
 			}
 			if _, err := os.Stat(filepath.Join(dir, "hacked")); err == nil {

@@ -30,4 +30,6 @@ jobs:
         if: always()
         with:
           name: store
-          path: store
+          path: |
+            store
+            !store/**/latest
