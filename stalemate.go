@@ -15,6 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
 	"github.com/stalemate-io/stalemate/internal/reading/formats"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
@@ -97,7 +98,8 @@ func (o Options) forJudging() (judge.Options, error) {
 
 // Check checks a history, such as one from a [histories.Recorder]. There is an error if nothing
 // could be checked. A broken promise is no error, but the answer of the result.
-func Check(ctx context.Context, h *histories.History, o Options) (*Result, error) {
+func Check(ctx context.Context, h *histories.History, o Options) (_ *Result, err error) {
+	defer func() { err = secrets.HideInError(err, secrets.Hide) }() // it may quote the history
 	required, err := o.forJudging()
 	if err != nil {
 		return nil, err
@@ -110,7 +112,8 @@ func Check(ctx context.Context, h *histories.History, o Options) (*Result, error
 
 // CheckFile is like Check for a history in a file, in any format of histories that the command reads, which
 // excludes Kafka's own logs. The name may also be the folder of a run. It changes no file.
-func CheckFile(ctx context.Context, name string, o Options) (*Result, error) {
+func CheckFile(ctx context.Context, name string, o Options) (_ *Result, err error) {
+	defer func() { err = secrets.HideInError(err, secrets.Hide) }() // it may quote the file
 	required, err := o.forJudging()
 	if err != nil {
 		return nil, err

@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 )
 
 // Load sends the agents' operations and records the outcomes.
@@ -189,7 +190,7 @@ func (s *Sender) Send(ctx context.Context, op systems.Op, marks ...histories.Fie
 		done.Node = cmp.Or(done.Node, s.node)
 	}
 	if outcome.Err != nil {
-		done.Error = outcome.Err.Error()
+		done.Error = secrets.Hide(outcome.Err.Error())
 	}
 	pending.Complete(done)
 	s.load.Tally.count(op, outcome, acked)

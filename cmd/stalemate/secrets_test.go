@@ -131,7 +131,7 @@ func withMarkers(text string) string {
 // fileWithSecrets has one in each place where a user can put one. Its commands print their arguments.
 const fileWithSecrets = `# the password is SECRET
 processes:
-  n1: echo -pSECRET --credentials SECRET ${LOGIN} $OTHER $(cat dsn); DB=SECRET exec ${stalemate} lab store --port ${port}
+  n1: echo -pSECRET --credentials SECRET ${LOGIN} $OTHER $(cat dsn) | tee ${dir}/conf; printf '\0%s' ${LOGIN} >${dir}/db; DB=SECRET exec ${stalemate} lab store --port ${port}
 client:
   read: GET /${key}?sig=SECRET
   write: PUT /${key}?who=SECRET
@@ -256,6 +256,17 @@ func killWhen(t *testing.T, c *exec.Cmd, pattern string) {
 	_ = c.Wait()
 }
 
+// awaitEmptyTmp waits until the watchdog of a killed programWithSecrets has removed its temporary files.
+func awaitEmptyTmp(t *testing.T, c *exec.Cmd) {
+	t.Helper()
+	eventually(t, func() string {
+		if left, _ := filepath.Glob(filepath.Join(c.Dir, "tmp", "*")); left != nil {
+			return left[0] + " is left"
+		}
+		return ""
+	})
+}
+
 func TestAKilledRunLeavesNoSecretAndIsHealed(t *testing.T) {
 	needs.Declare(t, needs.Servers)
 	t.Parallel()
@@ -264,8 +275,14 @@ func TestAKilledRunLeavesNoSecretAndIsHealed(t *testing.T) {
 	clean := in(t, c.Dir, "clean")
 	clean.Env = c.Env
 	out, said, _ := outcome(t, clean) // which heals, or waits until the watchdog has
+	awaitEmptyTmp(t, c)
 	if left := expectNoMarker(t, out+said, outputsIn(c.Dir)...); !exists(c.Dir, "healed") || !strings.Contains(left, "healing: the command heal") {
 		t.Errorf("it is not healed: %s%s", out, said)
+	}
+	for _, file := range []string{"n1/server.log", "n1.data/conf"} {
+		if text := fileIn(t, c.Dir, "store/latest/nodes/"+file); !strings.Contains(text, "--credentials *** ${LOGIN}") {
+			t.Errorf("%s has %q", file, text)
+		}
 	}
 }
 
@@ -275,12 +292,7 @@ func TestServersWithASecretSettingHaveTheirFilesElsewhereUntilTheyHaveEnded(t *t
 	const run = "run redis --faults none --rate 50 --set tls-key-file-pass=SECRET"
 	killed := programWithSecrets(t, run+" --time 60s")
 	killWhen(t, killed, "store/latest/history.jsonl")
-	eventually(t, func() string {
-		if left, _ := filepath.Glob(filepath.Join(killed.Dir, "tmp", "*")); left != nil {
-			return left[0] + " is left"
-		}
-		return ""
-	})
+	awaitEmptyTmp(t, killed)
 	expectNoMarker(t, "", outputsIn(killed.Dir)...)
 
 	finished := programWithSecrets(t, run+" --time 1s")
@@ -320,6 +332,17 @@ func TestNoSecretOfALogIsQuoted(t *testing.T) {
 1,write,redis://u:` + passwordMarker + `@a,20,30
 2,read,redis://u:` + passwordMarker + `10@a,40,50
 `, exitViolated, "redis://***@a"},
+		"passwords in errors": {`{"client":0,"op":"set","key":"k","value":1,"start_ms":0,"end_ms":2}
+{"client":0,"op":"set","key":"k","value":2,"start_ms":20,"end_ms":22}
+{"client":1,"op":"get","key":"k","value":1,"start_ms":30,"end_ms":32}
+{"client":0,"op":"set","key":"k","value":3,"start_ms":50,"end_ms":52,"error":"dial host=db1 user=app password=SECRET: timeout"}
+{"client":2,"op":"set","key":"k","value":4,"start_ms":50,"end_ms":52,"error":"timeout of {\"api_key\": \"a SECRET\"}, Bearer SECRET"}
+`, exitViolated, "password=***: timeout"},
+		"values that differ only after a name": {`client,op,value,start_ms,end_ms
+1,write,password=` + passwordMarker + `1,0,10
+1,write,password=` + passwordMarker + `2,20,30
+2,read,password=` + passwordMarker + `1,40,50
+`, exitViolated, "password=***"},
 		"a question about JSON": {`{"client":1,"op":"write","value":1,"status":"hmm","password":"SECRET","login":{"as":"SECRET"},"start_ms":0,"end_ms":10}
 {"client":2,"op":"read","value":1,"status":"ok","password":"SECRET","start_ms":40,"end_ms":50}
 `, exitUsage, `status="hmm" password=…`},

@@ -1,5 +1,5 @@
 # Three nodes of Patroni, with one etcd. Needs patroni, etcd and PostgreSQL's programs in PATH, and python3 with psycopg2.
-# As root, the nodes run as nobody, who must be able to reach Patroni and the folder of --store.
+# As root, the nodes run as nobody, who must be able to reach Patroni and the temporary folder.
 #
 #   stalemate run patroni.yaml                          # fails: a primary that is cut off stops in time, but its last writes are lost
 #   stalemate run patroni.yaml --faults pause-leader    # fails: it wakes up and answers as the primary

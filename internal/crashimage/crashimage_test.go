@@ -16,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/machine/foldercopy"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -287,7 +288,7 @@ func TestASecretInAFileIsNoticed(t *testing.T) {
 	if err := r.CheckSecrets(); err != nil {
 		t.Error(err)
 	}
-	r.Source.Hide = func(text string) string { return strings.ReplaceAll(text, "secret", "***") }
+	r.Source.Secrets = secrets.Texts{Commands: []string{"server --password secret"}}.Mask()
 	if err := r.CheckSecrets(); !errors.Is(err, ErrHasSecret) {
 		t.Errorf("got %v", err)
 	}

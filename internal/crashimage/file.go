@@ -42,7 +42,7 @@ var ErrHasSecret = errors.New("the nodes' files contain a password or another se
 func (i *Image) CheckSecrets() error {
 	for _, folder := range i.Files {
 		for _, file := range folder {
-			if text := file.Text(); i.Source.Hide.OrDefault()(text) != text {
+			if i.Source.Secrets.IsIn(file.Text()) {
 				return ErrHasSecret
 			}
 		}

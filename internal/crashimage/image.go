@@ -64,8 +64,8 @@ type Source struct {
 	StartTook     time.Duration                   `json:"start_took_ns"`
 	Identity      *systems.Identity               `json:"identity"`
 	Installations map[string]systems.Installation `json:"installations"`
-	// Hide, if not nil, takes the secrets of the run out of a text.
-	Hide secrets.Hider `json:"-"`
+	// Secrets are those of the run.
+	Secrets secrets.Mask `json:"-"`
 }
 
 // Recovery is an image, and the way in which a cluster is started from it.

@@ -1,6 +1,7 @@
 package experiment
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/experiment/place"
 	"github.com/stalemate-io/stalemate/internal/experiment/place/connected"
 	"github.com/stalemate-io/stalemate/internal/machine/journal"
+	"github.com/stalemate-io/stalemate/internal/machine/nodefiles"
 	"github.com/stalemate-io/stalemate/internal/places/docker"
 	"github.com/stalemate-io/stalemate/internal/places/kubernetes"
 	"github.com/stalemate-io/stalemate/internal/runs"
@@ -82,7 +84,16 @@ func cleanFolder(ctx context.Context, dir string, patience time.Duration, w io.W
 	case err == nil:
 		fmt.Fprintf(w, "%s: the containers are as they were found\n", dir)
 	}
-	return errors.Join(unhealed, err)
+	notRemoved := removeTemporaryFolder(nodes, w)
+	return cmp.Or(errors.Join(unhealed, err), notRemoved) // which may be ErrInUse, and would then hide the others
+}
+
+func removeTemporaryFolder(nodes string, w io.Writer) error {
+	removed, err := nodefiles.Clean(nodes)
+	if removed != "" && err == nil {
+		fmt.Fprintf(w, "removed %s, in which the nodes of %s had their files\n", removed, filepath.Dir(nodes))
+	}
+	return err
 }
 
 func cleanRun(ctx context.Context, file string, w io.Writer) error {

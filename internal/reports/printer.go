@@ -7,6 +7,7 @@ import (
 	"github.com/clipperhouse/displaywidth"
 
 	"github.com/stalemate-io/stalemate/internal/text/inert"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
@@ -87,7 +88,7 @@ func (p *printer) wrap(prefix string, indent int, texts ...string) {
 func (p *printer) wrapAfter(prefix, further, text string) {
 	p.WriteString(prefix)
 	column := displaywidth.String(prefix)
-	words := strings.Fields(text)
+	words := strings.Fields(secrets.Hide(text)) // a secret could not be recognized without the word before it
 	for n, word := range words {
 		word = clean(word) // which may make it longer
 		size, unit := displaywidth.String(word), 0

@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/machine/foldercopy"
 	"github.com/stalemate-io/stalemate/internal/systems/clock"
 	"github.com/stalemate-io/stalemate/internal/systems/protocol"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 )
 
 // An ability is something that only some systems can do. A system with one workload and no other ability
@@ -66,10 +67,8 @@ type SystemAbilities struct {
 	// HasCommandFaults reports whether some faults are commands of the user. Such faults do not heal by themselves
 	// when this program ends.
 	HasCommandFaults func() bool
-	// Masker returns a function that hides the secrets which nodes may print.
-	Masker func() func(text string) string
-	// WritesSecrets reports whether the files of running nodes may have secrets even if the system's settings have none.
-	WritesSecrets func() bool
+	// Secrets returns the secrets that nodes may print or write, besides those in the system's settings.
+	Secrets func() secrets.Mask
 	// Left returns the changes of leaders that nodes have left behind in the folder dir. It is like
 	// ClusterAbilities.Committed for nodes that no longer run, even if they were killed.
 	Left func(ctx context.Context, dir string, began clock.Moment) ([]protocol.Change, error)

@@ -60,6 +60,9 @@ type Needs struct {
 	Hardware Hardware
 	// Hide, if not nil, is applied to what containers and pods print before it reaches a file.
 	Hide secrets.Hider
+	// FinalDir, if not empty, gets the nodes' files when the nodes have ended, since their own folder may be a
+	// temporary one. Journals of what has to be undone must be there from the start.
+	FinalDir string
 	// Identity, if not nil, remembers the ports and ids of the cluster. If it has some already, the cluster gets them.
 	Identity *Identity
 	// Stopped makes Start return once the nodes are installed, without running or initializing any. The caller gives

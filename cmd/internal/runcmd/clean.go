@@ -22,7 +22,7 @@ func NewClean(ofData ...*cobra.Command) *cobra.Command {
 		Use:   "clean",
 		Short: "Clean up after runs that were killed",
 		Long: `clean removes what killed runs left behind: containers, networks, helpers in
-pods, temporary PostgreSQL databases, and data in existing clusters. If a fault of
+pods, the temporary files of nodes, and data in existing clusters. If a fault of
 an experiment file is still active, clean runs its heal command. Passwords and the
 kubeconfig come from the same files and variables as for the run. It also removes
 the images that contain stalemate, unless a container has them.

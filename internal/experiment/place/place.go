@@ -39,6 +39,8 @@ type Deployment interface {
 type Needs struct {
 	// Dir is for the files of the nodes, and for journals of what has to be undone after a kill.
 	Dir string
+	// FinalDir is as in systems.Needs. It is only for a place that starts the nodes.
+	FinalDir string
 	// Faults lists the faults that may be injected, and Hardware is what the nodes need for them.
 	Faults   []nemesis.Fault
 	Hardware systems.Hardware

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/stalemate-io/stalemate/internal/experiment/plan"
+	"github.com/stalemate-io/stalemate/internal/machine/background"
 )
 
 // WatchdogFlag, as the first argument, makes any program that imports package experiment the watchdog of
@@ -16,16 +17,16 @@ const WatchdogFlag = "--stalemate-watchdog"
 // watchdogLog is the file in a run's folder in which its watchdog says what it did.
 const watchdogLog = "watchdog.log"
 
-// OutlivesProgram reports whether a run breaks what does not end with this program: containers or pods of
+// outlivesProgram reports whether a run breaks what does not end with this program: containers or pods of
 // the user, or whatever the commands of a file break.
-func OutlivesProgram(site plan.Site) bool {
+func outlivesProgram(site plan.Site) bool {
 	hasCommandFaults := site.System.Abilities().HasCommandFaults
 	return site.UsersHosts || (hasCommandFaults != nil && hasCommandFaults())
 }
 
 // StartWatchdog starts a watchdog for the folder of a run, if that needs one.
 func StartWatchdog(site plan.Site, dir string) (stop func(), err error) {
-	if !OutlivesProgram(site) {
+	if !outlivesProgram(site) {
 		return func() {}, nil
 	}
 	program, err := os.Executable()
@@ -38,7 +39,7 @@ func StartWatchdog(site plan.Site, dir string) (stop func(), err error) {
 	}
 	defer log.Close()
 	cmd := exec.Command(program, WatchdogFlag, dir)
-	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = log, log, detachedProcAttr()
+	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = log, log, background.DetachedProcAttr()
 	if _, err = cmd.StdinPipe(); err == nil {
 		err = cmd.Start()
 	}

@@ -13,7 +13,7 @@ import (
 // followLogs writes the run's merged log until end is called. A run whose nodes print nothing here, as
 // in somebody else's cluster, is left without the file.
 func (r *activeRun) followLogs() (end func() error, err error) {
-	o := serverlog.Options{Mask: r.hide, Phrases: map[verdicts.QuoteKind][]*regexp.Regexp{}}
+	o := serverlog.Options{Mask: r.mask.Hide, Phrases: map[verdicts.QuoteKind][]*regexp.Regexp{}}
 	if known := r.Site.System.Abilities().Phrases; known != nil {
 		phrases := known()
 		byMark := map[verdicts.QuoteKind][]string{
@@ -38,7 +38,7 @@ func (r *activeRun) followLogs() (end func() error, err error) {
 	if r.Site.HandsOverLines {
 		r.logs = serverlog.Merge(file, o)
 	} else {
-		r.logs = serverlog.Follow(r.nodes.path, file, o)
+		r.logs = serverlog.Follow(r.nodes.Path, file, o)
 	}
 	return func() error {
 		if err := errors.Join(r.logs.Close(), file.Close()); err != nil {

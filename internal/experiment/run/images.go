@@ -48,7 +48,7 @@ func (r *activeRun) beginImages() {
 		KeysName:  load.KeysName(r.run),
 		StartTook: r.startTook,
 		Identity:  r.identity,
-		Hide:      r.hide,
+		Secrets:   r.mask,
 	}
 	r.images = crashimage.NewSaver(*r.watch.Images, source, r.cluster.ClusterWithAbilities, r.rec)
 	r.images.SaveControl()

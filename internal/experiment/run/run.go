@@ -36,11 +36,13 @@ import (
 	"github.com/stalemate-io/stalemate/internal/experiment/plan"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/machine/background"
+	"github.com/stalemate-io/stalemate/internal/machine/nodefiles"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/clock"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/workloads"
@@ -96,9 +98,8 @@ type activeRun struct {
 	watch  Watch
 	run    *runs.Run
 	result Result
-	// hide takes the secrets out of a text.
-	hide  func(string) string
-	nodes nodesFolder
+	mask   secrets.Mask
+	nodes  *nodefiles.Folder
 
 	cluster   *place.Cluster
 	identity  *systems.Identity // nil unless the run saves images, or begins with one
@@ -138,28 +139,28 @@ func Record(ctx context.Context, job Job) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	r := &activeRun{Plan: job.Plan, job: job, watch: job.Watch, run: created, result: Result{Run: created}, hide: hiderOf(job.Plan.Site.System)}
+	r := &activeRun{Plan: job.Plan, job: job, watch: job.Watch, run: created, result: Result{Run: created}, mask: maskOf(job.Plan.Site.System)}
 	r.watch.printProgress("run %s, seed %d", created.Dir, r.Seed)
 	if r.Schedule != "" {
 		r.sayLeftOut()
 	}
-	if r.nodes, err = openNodesFolder(r.Site, created); err != nil {
+	if r.nodes, err = r.openNodesFolder(); err != nil {
 		return Result{}, errors.Join(err, runfolder.Discard(created.Dir))
 	}
-	defer r.nodes.release()
-	needs.Dir = r.nodes.path
+	needs.Dir = r.nodes.Path
+	needs.FinalDir = r.nodes.Final
 	needs.Say = job.Watch.Say
-	needs.Hide = r.hide
+	needs.Hide = r.mask.Hide
 	r.identity = needs.Identity
 	outcome, err := r.startAndRun(ctx, needs)
 	r.finishImages()
 	if isOnlyRefusal(err) && r.rec == nil {
-		return Result{}, errors.Join(err, runfolder.Discard(created.Dir))
+		return Result{}, errors.Join(err, r.nodes.Close(), runfolder.Discard(created.Dir))
 	}
 	if err != nil {
-		err = maskedError{oneLog{err}, r.maskError}
+		err = secrets.HideInError(oneLog{err}, r.maskError)
 	}
-	err = errors.Join(err, r.hideSecretsInNodes())
+	err = errors.Join(err, r.closeNodesFolder())
 	if err = errors.Join(err, created.End(outcome, err)); err != nil {
 		return r.result, fmt.Errorf("%w\n(partial results are in %s)", err, created.Dir)
 	}

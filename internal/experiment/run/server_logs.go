@@ -21,7 +21,7 @@ func (r *activeRun) logOf(node string) string {
 	if r.cluster.Can.LogFile != nil {
 		return r.cluster.Can.LogFile(node)
 	}
-	return filepath.Join(r.nodes.path, node, runfolder.ServerLog)
+	return filepath.Join(r.nodes.Path, node, runfolder.ServerLog)
 }
 
 // readServerLogs adds to run.json the crashes, including the crashes in failure, and the counts of logged events.

@@ -98,7 +98,7 @@ func (e Example) String() string {
 	const maxValueLength = 60
 	var parts []string
 	for _, f := range e.Fields[:min(len(e.Fields), MaxExampleFields)] {
-		text := secrets.HideInURLs(f.Value.EDN())
+		text := secrets.Hide(f.Value.EDN())
 		if f.Value == omitted {
 			text = cell.Word(omitted)
 		}

@@ -102,7 +102,7 @@ func (s textStyle) labelsFor(names []string, width float64) *shorten.Labels {
 
 // wrap breaks a text into lines of a width. It breaks before a parenthesis if it can, and within a word if it must: at best after a hyphen.
 func (s textStyle) wrap(text string, width float64) (lines []string) {
-	text = secrets.HideInURLs(text) // a part of a password could not be recognized later
+	text = secrets.Hide(text) // a part of a password could not be recognized later
 	perLine := s.charactersPerWidth(width)
 	for utf8.RuneCountInString(text) > perLine {
 		runes := []rune(text)

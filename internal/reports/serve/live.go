@@ -13,6 +13,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/text/inert"
 )
 
 // heartbeat is how often a live view gets an update if the history does not grow.
@@ -77,7 +78,7 @@ func send(w io.Writer, out *http.ResponseController, name string, data any) erro
 	if err != nil {
 		return err
 	}
-	if _, err := fmt.Fprintf(w, "event: %s\ndata: %s\n\n", name, text); err != nil {
+	if _, err := fmt.Fprintf(w, "event: %s\ndata: %s\n\n", name, inert.JSON(text)); err != nil {
 		return err
 	}
 	return out.Flush()

@@ -153,7 +153,7 @@ func (s *Server) fail(w http.ResponseWriter, status int, err error) {
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(status)
 	// The status has been sent: an error now is one of the connection.
-	_ = pages().ExecuteTemplate(w, "error.tmpl", map[string]any{"Title": http.StatusText(status), "Text": err.Error()})
+	_ = pages().ExecuteTemplate(w, "error.tmpl", map[string]any{"Title": http.StatusText(status), "Text": inert.Lines(err.Error())})
 }
 
 // show responds with a page. The page is complete before its first byte is sent.

@@ -14,8 +14,7 @@ func (s *System) Abilities() systems.SystemAbilities {
 		SharesMachine:    s.SharesMachine,
 		Phrases:          s.Phrases,
 		HasCommandFaults: s.HasCommandFaults,
-		Masker:           s.Masker,
-		WritesSecrets:    s.WritesSecrets,
+		Secrets:          s.Secrets,
 	}
 }
 

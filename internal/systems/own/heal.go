@@ -1,6 +1,7 @@
 package own
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -74,7 +75,7 @@ func (c *cluster) writeDown(own fault, node string) (_ *wound, err error) {
 	if err := w.takeCommandFrom(c.file); err != nil {
 		return nil, err
 	}
-	if w.file, err = journal.Create(filepath.Join(c.dir, woundFile), w); err != nil {
+	if w.file, err = journal.Create(filepath.Join(c.finalDir(), woundFile), w); err != nil {
 		return nil, err
 	}
 	return w, nil
@@ -142,7 +143,7 @@ func (w *wound) heal(log string) error {
 	return fmt.Errorf("%s: %w; it was tried %d times. Run it by hand in %s, or try again with stalemate clean", w.name, err, healTries, w.Folder)
 }
 
-// Heal is like Clean for one run. dir is the folder that System.Start was given. It returns
+// Heal is like Clean for one run. dir is the final folder of its nodes' files. It returns
 // docker.ErrInUse if the run is still in progress.
 func Heal(dir string, out io.Writer) error {
 	names, err := fs.Glob(os.DirFS(dir), "to-heal-?.json")
@@ -165,7 +166,10 @@ func (w *wound) healRecorded(log string, out io.Writer) error {
 	return w.heal(log)
 }
 
-func (c *cluster) log() string { return filepath.Join(c.dir, commandLog) }
+// finalDir is for the files that have no secrets, and are needed after a kill.
+func (c *cluster) finalDir() string { return cmp.Or(c.needs.FinalDir, c.dir) }
+
+func (c *cluster) log() string { return filepath.Join(c.finalDir(), commandLog) }
 
 // HasCommandFaults reports whether the file describes faults by commands. What those break does not
 // end with this program.

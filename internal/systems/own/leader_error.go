@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/machine/crash"
 	"github.com/stalemate-io/stalemate/internal/systems"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 )
 
 // leaderError reports a command leader or key-leader that named no node.
@@ -45,7 +46,7 @@ func (c *cluster) noLeaderNamed(key string, e *leaderError) *PreflightError {
 	}
 	text += captionedOutput("its error output ends with", e.log)
 	return &PreflightError{
-		File: c.path, Line: c.line[key], Key: key, Unserved: e.mayPass(), problem: hiddenError{e, text}, remedy: c.leaderRemedy(e),
+		File: c.path, Line: c.line[key], Key: key, Unserved: e.mayPass(), problem: secrets.HiddenError{Err: e, Text: text}, remedy: c.leaderRemedy(e),
 	}
 }
 

@@ -41,5 +41,5 @@ func (c *cluster) keepOutline() error {
 		return err
 	}
 	text := fmt.Appendf(nil, "# A part of %q. Its commands and requests are left out, since they may have secrets.\n%s", c.path, outline)
-	return errors.Join(os.MkdirAll(c.dir, 0o755), os.WriteFile(filepath.Join(c.dir, filepath.Base(c.path)), text, 0o644))
+	return errors.Join(os.MkdirAll(c.dir, 0o755), os.WriteFile(filepath.Join(c.finalDir(), filepath.Base(c.path)), text, 0o644))
 }

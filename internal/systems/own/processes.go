@@ -148,7 +148,7 @@ func (c *cluster) installCommands(ctx context.Context) error {
 			if err := c.followLogFile(in, data); err != nil {
 				return err
 			}
-		} else { // see System.WritesSecrets
+		} else { // the lines of an instance must be read unchanged and without delay
 			process.Hide = c.mask().Hide
 		}
 		if err := c.Members[n.name].Install(ctx, nil, process); err != nil {

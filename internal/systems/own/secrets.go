@@ -38,12 +38,8 @@ func (f *file) findSecrets() mask {
 	return mask{texts.Mask()}
 }
 
-// Masker returns a function that hides the secrets of the file in a text.
-func (s *System) Masker() func(string) string { return s.mask().Hide }
-
-// WritesSecrets reports whether the logs of running nodes may have secrets. That is so for the instances of an
-// election, whose lines must be read unchanged and without delay.
-func (s *System) WritesSecrets() bool { return s.isElection() && !s.mask().IsZero() }
+// Secrets implements systems.SystemAbilities.Secrets.
+func (s *System) Secrets() secrets.Mask { return s.mask().Mask }
 
 // quotable matches a word that is short and plain enough to be a mistyped name or number.
 var quotable = regexp.MustCompile(`^[\w./+:${}-]{0,24}$`)
@@ -114,24 +110,7 @@ func (m mask) hideInOutcome(op operation, o systems.Outcome) systems.Outcome {
 	return o
 }
 
-func (m mask) hideInError(err error) error {
-	if err == nil {
-		return nil
-	}
-	if hidden := m.Hide(err.Error()); hidden != err.Error() {
-		return hiddenError{err, hidden}
-	}
-	return err
-}
-
-// hiddenError is an error with another text.
-type hiddenError struct {
-	error
-	text string
-}
-
-func (e hiddenError) Error() string { return e.text }
-func (e hiddenError) Unwrap() error { return e.error }
+func (m mask) hideInError(err error) error { return secrets.HideInError(err, m.Hide) }
 
 // maskedConn is a conn whose errors and transcripts have no secrets. Values stay as they are until they are understood, since a
 // role such as primary may be the value of a variable too.

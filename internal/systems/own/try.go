@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/driving/preflight"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/machine/crash"
+	"github.com/stalemate-io/stalemate/internal/machine/nodefiles"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/text/secrets"
 )
@@ -34,10 +35,19 @@ func (s *System) TryWith(ctx context.Context, place systems.Place, workload stri
 		case err == nil || errors.Is(ctx.Err(), context.Canceled):
 			err = errors.Join(err, os.RemoveAll(dir))
 		case os.Remove(dir) != nil: // it is not empty
-			err = fmt.Errorf("%w\nThe logs are kept in %s", errors.Join(err, secrets.HideInFiles(dir, s.Masker())), dir)
+			err = fmt.Errorf("%w\nThe logs are kept in %s", err, dir)
 		}
 	}()
-	running, err := s.Start(ctx, place, dir, systems.Needs{Hide: s.Masker()})
+	var mayWrite secrets.Mask
+	if !s.foreign && !s.usesUsersHosts() {
+		mayWrite = s.Secrets()
+	}
+	nodes, err := nodefiles.Open(dir, mayWrite)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(secrets.HideInError(err, nodes.WithFinalPaths), nodes.Close()) }()
+	running, err := s.Start(ctx, place, nodes.Path, systems.Needs{Hide: s.mask().Hide})
 	if err != nil {
 		return err
 	}

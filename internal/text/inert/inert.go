@@ -1,6 +1,6 @@
 // Package inert keeps users' text from being taken for anything else by a terminal, a CI
 // runner or a viewer of reports. Text for people passes a Writer. Each format for machines has
-// a function. Since all output passes here, this is also where the credentials of URLs are hidden.
+// a function. Since all output passes here, this is also where secrets are hidden, after the check has seen the true values.
 package inert
 
 import (
@@ -30,7 +30,7 @@ func Text(s string) string {
 			return '?'
 		}
 		return r
-	}, secrets.HideInURLs(s))
+	}, secrets.Hide(s))
 	if strings.Contains(s, "##") {
 		return commands.Replace(s)
 	}
@@ -57,7 +57,7 @@ func XML(s string) string {
 
 // HTML returns a page without the characters that reorder text, which html/template keeps.
 func HTML(page []byte) []byte {
-	page = []byte(secrets.HideInURLs(string(page)))
+	page = []byte(secrets.HideInHTML(string(page)))
 	return replaceRunes(page, reordersText, func(rune) string { return "?" })
 }
 

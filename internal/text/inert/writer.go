@@ -63,7 +63,7 @@ func (w *Writer) Paint(color, text string) (int, error) {
 func (w *Writer) escapeText(text string) string {
 	var out strings.Builder
 	out.Grow(len(text))
-	for text, w.partial = secrets.HideInURLs(w.partial+text), ""; text != ""; {
+	for text, w.partial = secrets.Hide(w.partial+text), ""; text != ""; {
 		if !utf8.FullRuneInString(text) {
 			w.partial = text
 			break

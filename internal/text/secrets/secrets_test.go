@@ -155,24 +155,44 @@ func TestAnOrdinaryWordIsMaskedOnlyWhereItStandsAlone(t *testing.T) {
 	}
 }
 
-func TestOnlyTextFilesInTheFolderAreChanged(t *testing.T) {
+func TestACopyOfAFolderHasNoSecret(t *testing.T) {
 	t.Setenv("PW", "hunter2")
-	dir := t.TempDir()
-	outside := filepath.Join(t.TempDir(), "outside")
+	zeros := strings.Repeat("\x00", 3*partSize)
+	longLine := strings.Repeat("a", partSize-3)
 	files := map[string][2]string{
-		filepath.Join(dir, "conf"): {"a\npass hunter2", "a\npass ${PW}"}, filepath.Join(dir, "data"): {"\x00hunter2", "\x00hunter2"}, outside: {"hunter2", "hunter2"},
+		"conf":      {"a\npass hunter2\npassword=unknown1", "a\npass ${PW}\npassword=***"},
+		"long line": {longLine + "hunter2\n", longLine + "${PW}\n"},
+		"binary":    {"\x00hunter2 password=a1b2" + zeros + "hunter2" + zeros, "\x00******* password=a1b2" + zeros + "*******" + zeros},
+		"replica1":  {"", ""},
+		"replica2":  {"", ""},
 	}
-	for path, texts := range files {
-		if err := os.WriteFile(path, []byte(texts[0]), 0o600); err != nil {
-			t.Fatal(err)
-		}
+	from := filepath.Join(t.TempDir(), "hunter2")
+	failures := errors.Join(os.Mkdir(from, 0o700), os.Symlink("/outside/hunter2", filepath.Join(from, "link")))
+	for name, texts := range files {
+		failures = errors.Join(failures, os.WriteFile(filepath.Join(from, name), []byte(texts[0]), 0o600))
 	}
-	if err := errors.Join(os.Symlink(outside, filepath.Join(dir, "link")), HideInFiles(dir, ofCommand("b ${PW}").Hide)); err != nil {
+	mask, err := DecodeMask(strings.NewReader(ofCommand("b ${PW} --peers replica1 replica2").Encode()))
+	to := t.TempDir()
+	if err := errors.Join(failures, err, mask.CopyFolder(to, filepath.Dir(from))); err != nil {
 		t.Fatal(err)
 	}
-	for path, texts := range files {
-		if got, _ := os.ReadFile(path); string(got) != texts[1] {
-			t.Errorf("%s has %q", path, got)
+	for name, texts := range files {
+		if got, err := os.ReadFile(filepath.Join(to, "${PW}", name)); err != nil || string(got) != texts[1] {
+			t.Errorf("%s has %.60q: %v", name, got, err)
+		}
+	}
+	if target, err := os.Readlink(filepath.Join(to, "${PW}", "link")); target != "/outside/${PW}" {
+		t.Errorf("the link leads to %q: %v", target, err)
+	}
+}
+
+func TestAMaskThatWasCutOffIsRefused(t *testing.T) {
+	t.Setenv("PW", "two \"lines\"\n\xff and more")
+	encoded := ofCommand("b ${PW} --token hunter2").Encode()
+	for end := range len(encoded) {
+		mask, err := DecodeMask(strings.NewReader(encoded[:end]))
+		if hidden := mask.Hide("\xff and more, hunter2"); err == nil && hidden != "${PW}, ***" {
+			t.Errorf("%q gives a mask that leaves %q", encoded[:end], hidden)
 		}
 	}
 }

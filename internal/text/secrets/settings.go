@@ -5,7 +5,7 @@
 //
 //   - A Mask hides the parts of such texts that other programs repeat, and the values of environment variables that
 //     they name as ${NAME}.
-//   - HideInURLs hides the credentials of URLs, wherever these come from.
+//   - Hide hides the credentials of URLs and the values after names such as password, wherever these come from.
 //   - Conceal is for settings, which a run must store so that it can be repeated. A reference such as ${REQUIREPASS}
 //     takes the place of a value whose key names a secret. The stored command works again once that variable is set.
 package secrets
@@ -18,8 +18,17 @@ import (
 	"sync"
 )
 
-// secretWords end the keys of secrets.
-const secretWords = `(?:pass(?:word|wd|phrase)?|_pwd|secret|token|credentials?|cookie|signature|masterauth|primaryauth|superdigest|(?:api|access|secret|private|master|keystore)[._-]?key)`
+// secretNames end the keys of secrets.
+var secretNames = func() []string {
+	names := strings.Fields("pass password passwd passphrase _pwd secret token credential credentials cookie signature masterauth primaryauth superdigest")
+	for _, kind := range strings.Fields("api access secret private master keystore") {
+		names = append(names, kind+"key", kind+".key", kind+"_key", kind+"-key")
+	}
+	return names
+}()
+
+// secretWords is a regular expression for secretNames.
+var secretWords = "(?:" + strings.ReplaceAll(strings.Join(secretNames, "|"), ".", `\.`) + ")"
 
 var (
 	reference = regexp.MustCompile(`\$\{([A-Za-z_]\w*)\}`)

@@ -96,7 +96,7 @@ func secretsOfArgument(name, value string, separators ...string) (all []secret) 
 		return nil
 	}
 	for _, separator := range separators {
-		all = append(all, secret{value: name + separator + value, reference: name + separator + Hidden, isEmbedded: true})
+		all = append(all, secret{value: name + separator + value, reference: name + separator + Hidden, isEmbedded: true, isGuess: true})
 	}
 	return append(all, secretsOfValue(value)...)
 }
@@ -107,6 +107,7 @@ func secretsOfValue(value string) (all []secret) {
 	for _, part := range append(literalParts(value), literalParts(password)...) {
 		isFilledIn := strings.HasPrefix(part.value, "$")
 		if !ordinaryValue.MatchString(part.value) && !location.MatchString(part.value) && !isFilledIn {
+			part.isGuess = true
 			all = append(all, part)
 		}
 	}

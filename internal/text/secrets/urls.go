@@ -1,8 +1,6 @@
 package secrets
 
 import (
-	"bytes"
-	"encoding/json"
 	"regexp"
 	"strings"
 )
@@ -76,31 +74,6 @@ func hideBareLogins(text string) string {
 			copied = at
 		}
 	}
-}
-
-var jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
-
-// HideInJSON applies HideInURLs to each string of a JSON text.
-func HideInJSON(text []byte) []byte {
-	if !mayHaveCredentials(text) {
-		return text
-	}
-	return jsonString.ReplaceAllFunc(text, func(quoted []byte) []byte {
-		var value string
-		if !mayHaveCredentials(quoted) || json.Unmarshal(quoted, &value) != nil {
-			return quoted
-		}
-		hidden := HideInURLs(value)
-		if hidden == value {
-			return quoted
-		}
-		quoted, _ = json.Marshal(hidden) // a string never fails
-		return quoted
-	})
-}
-
-func mayHaveCredentials(text []byte) bool {
-	return bytes.Contains(text, []byte("://")) || bytes.Contains(text, []byte("@"))
 }
 
 // hideInURL takes a URL without its scheme.

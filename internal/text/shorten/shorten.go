@@ -131,7 +131,7 @@ const maxDifferences = 12
 
 // shortenAround shortens a text around some byte offsets, which are in ascending order.
 func shortenAround(text string, differences []int, width int) string {
-	if hidden := secrets.HideInURLs(text); hidden != text { // a part of a password could not be recognized later
+	if hidden := secrets.Hide(text); hidden != text { // a part of a password could not be recognized later
 		text = hidden
 		differences = nil
 	}

@@ -50,7 +50,9 @@ func (p Deployment) Find(ctx context.Context, needs place.Needs) error {
 }
 
 func (p Deployment) Start(ctx context.Context, needs place.Needs) (*place.Cluster, error) {
-	running, err := p.System.Start(ctx, p.Kind, needs.Dir, systems.Needs{Hardware: needs.Hardware, Hide: needs.Hide, Identity: needs.Identity, Stopped: needs.Stopped})
+	running, err := p.System.Start(ctx, p.Kind, needs.Dir, systems.Needs{
+		Hardware: needs.Hardware, Hide: needs.Hide, FinalDir: needs.FinalDir, Identity: needs.Identity, Stopped: needs.Stopped,
+	})
 	if err != nil {
 		return nil, err
 	}
