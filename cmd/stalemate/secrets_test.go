@@ -374,3 +374,22 @@ func TestNoSecretOfALogIsQuoted(t *testing.T) {
 		})
 	}
 }
+
+func TestTheAdviceOnAWordWithAPasswordHasNoneAndWorks(t *testing.T) {
+	t.Parallel()
+	const log = `{"client":1,"op":"write","value":1,"start_ms":0,"end_ms":10,"status":"ok"}
+{"client":1,"op":"write","value":2,"start_ms":40,"end_ms":50,"status":"hmm password=SECRET"}
+{"client":2,"op":"read","value":2,"start_ms":60,"end_ms":70,"status":"ok"}
+`
+	saved := filepath.Join(t.TempDir(), "mapping.yaml")
+	explained, _ := stalemate(t, withMarkers(log), "check", "-", "--explain-input", "--save-mapping", saved)
+	const word = `write:status:hmm password\=***`
+	if all := expectNoMarker(t, explained, saved); !strings.Contains(all, "--word '"+word+"=fail'") || !strings.Contains(all, `password=***": "fail"`) {
+		t.Errorf("the advice is missing in:\n%s", all)
+	}
+	for meaning, want := range map[string]int{"ok": exitHolds, "fail": exitViolated} {
+		if out, code := stalemate(t, withMarkers(log), "check", "-", "--word", word+"="+meaning); code != want {
+			t.Errorf("with %s, the exit code is %d, want %d:\n%s", meaning, code, want, out)
+		}
+	}
+}

@@ -16,11 +16,13 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/infer/timing"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 )
 
 // mappingFile returns the text of a mapping that says what was detected. It settles no open question.
 func (r *reading) mappingFile(got Result) ([]byte, error) {
 	detected := r.detectedMapping()
+	detected.Words = mapping.WithoutSecrets(detected.Words)
 	open := mapping.OpenQuestions(r.questions)
 	// A role that is given is taken more literally than one that is detected. For example, a field
 	// that is sometimes a word and sometimes an object is then always the whole result. So the mapping
@@ -48,7 +50,7 @@ func (r *reading) mappingFile(got Result) ([]byte, error) {
 		open = append(open, p.question())
 	}
 	for _, q := range open {
-		fmt.Fprintf(&text, "\n# Open: %s. Remove the # below one choice.\n", oneLine(q.Text))
+		fmt.Fprintf(&text, "\n# Open: %s. Remove the # below one choice.\n", oneLine(secrets.Hide(q.Text)))
 		for _, c := range q.Choices {
 			if got.canBeReadWith(c) {
 				writeAsComment(c, &text)

@@ -65,6 +65,7 @@ var escapeSeparators = strings.NewReplacer(",", `\,`, "=", `\=`).Replace
 
 // formatPairs returns the entries of a map as ParsePairs reads them.
 func formatPairs(entries map[string]string) (all []string) {
+	entries = WithoutSecrets(entries) // which could not be recognized once they are escaped
 	for _, name := range slices.Sorted(maps.Keys(entries)) {
 		all = append(all, escapeSeparators(name)+"="+escapeSeparators(entries[name]))
 	}
@@ -112,7 +113,7 @@ func (m Mapping) FlowYAML() (lines []string) {
 	for _, part := range []struct {
 		name    string
 		entries map[string]string
-	}{{"field", m.Fields}, {"function", m.Functions}, {"word", m.Words}, {"returns", m.Returns}} {
+	}{{"field", m.Fields}, {"function", m.Functions}, {"word", WithoutSecrets(m.Words)}, {"returns", m.Returns}} {
 		var entries []string
 		for _, key := range slices.Sorted(maps.Keys(part.entries)) {
 			entries = append(entries, strconv.Quote(key)+": "+strconv.Quote(part.entries[key]))

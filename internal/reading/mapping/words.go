@@ -2,21 +2,37 @@ package mapping
 
 import (
 	"cmp"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 )
 
-// statedMeaning returns the meaning that the mapping gives a word, or 0.
+// statedMeaning returns the meaning that the mapping gives a word, or 0. A mapping may name a word as it is
+// printed, which is without its secrets.
 func (m *Mapping) statedMeaning(key string) vocab.Meaning {
+	if len(m.Words) > 0 && m.Words[key] == "" {
+		key = secrets.Hide(key)
+	}
 	stated := vocab.Meanings[m.Words[key]]
 	if stated != 0 && m.Consulted != nil {
 		m.Consulted[key] = true
 	}
 	return stated
+}
+
+// WithoutSecrets returns the words of a mapping as they are printed and saved. A word may be the whole text of an error.
+func WithoutSecrets(words map[string]string) map[string]string {
+	hidden := map[string]string{}
+	for _, word := range slices.Sorted(maps.Keys(words)) {
+		hidden[secrets.Hide(word)] = words[word]
+	}
+	return hidden
 }
 
 // MeaningOf returns what a value says.

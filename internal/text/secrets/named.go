@@ -24,7 +24,7 @@ var (
 	// before it, or the next pair.
 	valueEnd = regexp.MustCompile(`[.,:;)\]}'"\\]*(?:\s|$)|\\?"[,:;)\]}]|[&;,][\w.-]+=`)
 	// noValue matches what stands for a value: a mask, a variable, a pattern, or a word such as <nil> or [hidden].
-	noValue = regexp.MustCompile(`^(?:[*….]*$|\$[{(]|\$[A-Z_]+$|\(\?|\\[dSw][*+]|\.[*+]|[<\[{][a-z]+>?$|&#\d)`)
+	noValue = regexp.MustCompile(`^(?:[*….]*$|\*\*\*=|\$[{(]|\$[A-Z_]+$|\(\?|\\[dSw][*+]|\.[*+]|[<\[{][a-z]+>?$|&#\d)`)
 	// fencingToken matches a number that may have 64 bits.
 	fencingToken = regexp.MustCompile(`^(?:\d{1,20}|(?:0x)?[[:xdigit:]]{1,16})$`)
 	// keyLike matches what could be a key in the middle of a sentence.
@@ -136,7 +136,8 @@ func valueAt(text string, at int) (start, end int, isQuoted bool) {
 func isPlaceholder(name, value string) bool {
 	firstWord, _, _ := strings.Cut(value, "_")
 	repeatsName := len(firstWord) >= minSecretLength && strings.HasSuffix(strings.ToUpper(name), firstWord)
-	return repeatsName || noValue.MatchString(value) || slices.Contains(keywords, strings.ToLower(value))
+	firstOfList, _, _ := strings.Cut(strings.ToLower(value), ",")
+	return repeatsName || noValue.MatchString(value) || slices.Contains(keywords, firstOfList)
 }
 
 // isOrdinary reports whether a value consists of words and small numbers, as the name of a field does.

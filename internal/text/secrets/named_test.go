@@ -50,7 +50,7 @@ func TestEvidenceAndAdviceStayReadable(t *testing.T) {
 		`--pattern 'token=(?P<token>\d+) password=\S+'`, "--set 'requirepass=${PASSWORD}'", "password=$PGPASSWORD", "password=… secret=<nil> password=[hidden]",
 		`ssl.keystore.password=PASSWORD_IF_ANY clientSecret="SECRET";`, "--user a needs a password: set\nZK_PASSWORD", "open db_password: no such file",
 		`password authentication failed for user "app"`, "(using password: YES)", "set secret:42 7", "password_encryption=md5 bypass=proxy1x", `password=""`,
-		"pass --seed=123456789012", "auth=scram-sha-256", "--password-file /run/secrets/a1b2c3d4",
+		"--word 'write:error:wrong password=fail,write:error:bad password: ***=unknown'", "pass --seed=123456789012", "auth=scram-sha-256", "--password-file /run/secrets/a1b2c3d4",
 	} {
 		if got := Hide(text); got != text {
 			t.Errorf("%s became %s", text, got)
