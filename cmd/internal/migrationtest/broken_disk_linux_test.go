@@ -21,7 +21,8 @@ func TestBrokenByAHungDisk(t *testing.T) {
 	c.createPartition("calm", 2)
 	folder := filepath.Join(sick.dataDir(), "new-0")
 	c.must("create a folder", os.Mkdir(folder, 0o700))
-	c.must("create a FIFO", syscall.Mkfifo(filepath.Join(folder, "partition.metadata"), 0o600))
+	fifo := filepath.Join(folder, "partition.metadata")
+	c.must("create a FIFO", syscall.Mkfifo(fifo, 0o600))
 	c.createPartition("new", 1, 2)
 
 	r := watchOnce(t, fail, c.viaBroker1(shortDelay)...)
@@ -33,16 +34,19 @@ func TestBrokenByAHungDisk(t *testing.T) {
 	for _, later := range watchLikeCron(t, c.viaBroker1(shortDelay)...) {
 		later.expectText(t, "broker 2 got no request that could block a thread, because an earlier watch got no answer to a request for ListOffsets")
 	}
-	watchOnce(t, undecided, c.viaBroker1("--all-metadata=false", "--topics=^calm$")...)
 	t.Run("without a folder", func(t *testing.T) {
 		t.Setenv(inflight.FolderVariable, filepath.Join(t.TempDir(), "missing"))
-		watchOnce(t, undecided, c.viaBroker1("--topics=^calm$")...).expectText(t, "has no place to remember")
+		watchOnce(t, fail, c.viaBroker1(shortDelay)...).expectText(t, "has no place to remember")
 	})
 	c.produce(sick, "calm", kgo.AllISRAcks(), 1)
 
-	c.kill(sick.node)
-	c.must("remove the FIFO", os.RemoveAll(folder))
-	c.startBroker(sick.id)
+	// The disk recovers while no watch is running.
+	content, err := os.ReadFile(filepath.Join(c.broker(1).dataDir(), "new-0", "partition.metadata"))
+	c.must("read the other replica's file", err)
+	moved := filepath.Join(sick.dir, "fifo")
+	c.must("move the FIFO", os.Rename(fifo, moved))
+	c.must("replace the FIFO", os.WriteFile(fifo, content, 0o600))
+	c.must("write to the FIFO", os.WriteFile(moved, content, 0o600))
 	c.awaitFullISRs()
 	expectCleanPass(t, c.viaBroker1()...)
 }

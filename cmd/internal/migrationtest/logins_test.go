@@ -24,6 +24,11 @@ func TestLoginsPermissionsAndSecrets(t *testing.T) {
 		}
 		return r
 	}
+	c.run("a login that may not check the controller passes only if that is accepted", func(t *testing.T) {
+		flags := []string{c.addrFlag(), "--command-config=" + c.clientProperties(limitedUser)}
+		watchOnce(t, undecided, flags...).expectText(t, "UNDECIDED: this user lacks the ACL Describe on the cluster", "the ACL DescribeConfigs on the cluster")
+		watchOnce(t, pass, append(flags, "--allow=unchecked-controller,unchecked-zookeeper")...)
+	})
 	c.run("a controller could not decrypt the passwords", func(t *testing.T) {
 		member := c.controllers[0]
 		settings := c.controllerProperties(member)

@@ -1,10 +1,13 @@
 package migrationtest
 
 import (
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/stalemate-io/stalemate/internal/machine/inflight"
 )
 
 // Each broker has fewer request handlers than there are watches, so a write shows that the watches have not blocked one each.
@@ -13,6 +16,10 @@ func TestRepeatedWatchesDuringAnOutageOfZooKeeper(t *testing.T) {
 	controller := c.broker(c.zooKeeperController())
 	c.createPartition("calm", controller.id, controller.id%brokerCount+1, (controller.id+1)%brokerCount+1)
 	expectCleanPass(t, c.viaBroker1()...)
+	t.Run("a watch that cannot remember", func(t *testing.T) {
+		t.Setenv(inflight.FolderVariable, filepath.Join(t.TempDir(), "missing"))
+		watchOnce(t, undecided, c.viaBroker1("--all-metadata=false")...).expectText(t, "has no place to remember")
+	})
 	expectNoHarm := func(t *testing.T) {
 		t.Helper()
 		for _, r := range watchLikeCron(t, c.viaBroker1()...) {
