@@ -18,7 +18,7 @@ import (
 
 const (
 	// journalFile names the temporary folder. It is in the final folder, and locked while the run or its watchdog lives.
-	journalFile     = "to-remove.json"
+	journalFile     = "temporary-folder.json"
 	temporaryPrefix = "stalemate-private-"
 	// nodesDir is below the temporary folder, so that a node which changes the mode of its parent folder opens nothing.
 	nodesDir = "nodes"
