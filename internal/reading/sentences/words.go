@@ -33,9 +33,9 @@ var (
 	anyName    = regexp.MustCompile(`[\w.-]+`)
 )
 
-// withoutSecrets hides the credentials of URLs, and what follows a word such as password.
+// withoutSecrets hides what all output hides, and whatever else follows a word such as password.
 func withoutSecrets(sentence string) string {
-	sentence = secrets.HideInURLs(sentence)
+	sentence = secrets.Hide(sentence) // or the output would mask a part of the pattern
 	for _, at := range slices.Backward(anyName.FindAllStringIndex(sentence, -1)) {
 		name := sentence[at[0]:at[1]]
 		if !secrets.IsSecretKey(name) && !isAmong(strings.ToLower(name), "bearer auth authorization pwd") {

@@ -24,7 +24,7 @@ var (
 	// before it, or the next pair.
 	valueEnd = regexp.MustCompile(`[.,:;)\]}'"\\]*(?:\s|$)|\\?"[,:;)\]}]|[&;,][\w.-]+=`)
 	// noValue matches what stands for a value: a mask, a variable, a pattern, or a word such as <nil> or [hidden].
-	noValue = regexp.MustCompile(`^(?:[*….]*$|\*\*\*=|\$[{(]|\$[A-Z_]+$|\(\?|\\[dSw][*+]|\.[*+]|[<\[{][a-z]+>?$|&#\d)`)
+	noValue = regexp.MustCompile(`^(?:[*….]*$|\*\*\*=|\$[{(]|\$[A-Z_]+$|\(\?|\\[dsSw][*+]|\[[\\^]|\.[*+]|[<\[{][a-z]+>?$|&#\d)`)
 	// fencingToken matches a number that may have 64 bits.
 	fencingToken = regexp.MustCompile(`^(?:\d{1,20}|(?:0x)?[[:xdigit:]]{1,16})$`)
 	// keyLike matches what could be a key in the middle of a sentence.
