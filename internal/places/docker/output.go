@@ -1,8 +1,10 @@
 package docker
 
 import (
+	"bytes"
 	"context"
 	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"time"
@@ -121,12 +123,43 @@ func (o *logCopier) copyNewLines(ctx context.Context, follow bool) error {
 	}
 	defer r.Close()
 	log := secrets.Writer{To: o.file, Hide: o.engine.hideSecrets.OrDefault()}
-	stdout := stamped.NewWriter(log, &o.stdout, o.instance)
-	if !o.tty {
-		_, err = stdcopy.StdCopy(stdout, stamped.NewWriter(log, &o.stderr, o.instance), r)
-		return err
+	return o.copyMessages(log, r)
+}
+
+// copyMessages passes the messages of the engine to log, in whole lines.
+func (o *logCopier) copyMessages(log io.Writer, messages io.Reader) (err error) {
+	stdoutLines := &wholeLines{to: log}
+	stderrLines := &wholeLines{to: log}
+	stdout := stamped.NewWriter(stdoutLines, &o.stdout, o.instance)
+	if o.tty {
+		err = stdout.CopyLines(messages)
+	} else {
+		_, err = stdcopy.StdCopy(stdout, stamped.NewWriter(stderrLines, &o.stderr, o.instance), messages)
 	}
-	return stdout.CopyLines(r)
+	return errors.Join(err, stdoutLines.flush(), stderrLines.flush())
+}
+
+// wholeLines joins the parts of a line. The engine splits one after 16 KB, and a secret in two parts would not be masked.
+type wholeLines struct {
+	to      io.Writer
+	pending []byte
+}
+
+// maxJoinedLine bounds the memory for a process that prints no line ends.
+const maxJoinedLine = 16 << 20
+
+func (w *wholeLines) Write(part []byte) (int, error) {
+	w.pending = append(w.pending, part...)
+	if bytes.HasSuffix(part, []byte("\n")) || len(w.pending) >= maxJoinedLine {
+		return len(part), w.flush()
+	}
+	return len(part), nil
+}
+
+func (w *wholeLines) flush() error {
+	_, err := w.to.Write(w.pending)
+	w.pending = w.pending[:0]
+	return err
 }
 
 // Close copies the rest.
