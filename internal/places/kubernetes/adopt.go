@@ -83,6 +83,7 @@ func (p *Pods) Adopt(ctx context.Context, run Run, of systems.Adoption, dir stri
 	a := &Adopted{pods: p, adoption: of, run: run, dir: dir, began: time.Now(), all: map[string]*node{}, fleet: fleet.New()}
 	a.fleet.Remote = true
 	a.fleet.Unattended = true
+	a.fleet.Noun = "pod"
 	a.fleet.Revive = a.dropEndedHelpers
 	for _, step := range []func(context.Context) error{a.watchPods, a.startHelpers, a.findCluster, a.followMembers, a.openLinks} {
 		if err := step(ctx); err != nil {
