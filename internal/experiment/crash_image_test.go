@@ -41,19 +41,20 @@ func experimentWith(t *testing.T, words string) Experiment {
 }
 
 // recoverFromLastImage lets a node restart under load, and then starts a new cluster from the file of the leader's last image.
-func recoverFromLastImage(t *testing.T, words string, majorityFirst bool) Result {
+// Each point is saved at the given pass.
+func recoverFromLastImage(t *testing.T, words string, pass int, majorityFirst bool) Result {
 	t.Helper()
 	x := experimentWith(t, words)
 	x.Schedule = filepath.Join(t.TempDir(), "schedule.txt")
-	// A server that syncs once a second needs two syncs for its first crash point.
-	if err := os.WriteFile(x.Schedule, []byte("at 3s for 10ms kill-node\nat 3100ms for 20s await recovery\n"), 0o644); err != nil {
+	// A server that syncs once a second needs three syncs for the second pass of its first crash point.
+	if err := os.WriteFile(x.Schedule, []byte("at 4s for 10ms kill-node\nat 4100ms for 20s await recovery\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	x.Healthy = 100 * time.Millisecond
 	x.FitLoad()
 	workload := xslices.Find(x.System.Describe().Workloads, func(w systems.Workload) bool { return w.Name == x.Workload })
 	isUnsynced := len(workload.Unsynced) > 0 // so a leader that loses power may lose writes by design
-	request := crashimage.Request{Kills: isUnsynced, PowerLosses: !isUnsynced, PassOf: func(nemesis.CrashPoint) int { return 1 }}
+	request := crashimage.Request{Kills: isUnsynced, PowerLosses: !isUnsynced, PassOf: func(nemesis.CrashPoint) int { return pass }}
 	first, err := x.Record(t.Context(), Watch{Images: &request})
 	first.Images.Release()
 	ofLeader := slices.DeleteFunc(first.Images.Images, func(i *crashimage.Image) bool { return i.Crashes[0].Role != string(nemesis.AtLeader) })
@@ -88,7 +89,7 @@ func TestCorrectServersRecoverFromAnImage(t *testing.T) {
 	} {
 		t.Run(words, func(t *testing.T) {
 			needs.Declare(t, needs.Servers, needs.Long)
-			if r := recoverFromLastImage(t, words, majorityFirst); r.Verdict.Kept != verdicts.Holds || r.MajorityServed != majorityFirst {
+			if r := recoverFromLastImage(t, words, 1, majorityFirst); r.Verdict.Kept != verdicts.Holds || r.MajorityServed != majorityFirst {
 				t.Errorf("%s: %s; the majority served: %v", r.Verdict.Kept, r.Verdict.Reason, r.MajorityServed)
 			}
 		})
@@ -98,7 +99,7 @@ func TestCorrectServersRecoverFromAnImage(t *testing.T) {
 // ZooKeeper's files have the old sessions of all brokers, so each broker exits until its session has expired.
 func TestKafkaWithZooKeeperRecoversFromAnImage(t *testing.T) {
 	needs.Declare(t, needs.Kafka)
-	if r := recoverFromLastImage(t, "kafka-zk workload=log", false); r.Verdict.Kept != verdicts.Holds {
+	if r := recoverFromLastImage(t, "kafka-zk workload=log", 1, false); r.Verdict.Kept != verdicts.Holds {
 		t.Errorf("%s: %s", r.Verdict.Kept, r.Verdict.Reason)
 	}
 }
@@ -106,7 +107,8 @@ func TestKafkaWithZooKeeperRecoversFromAnImage(t *testing.T) {
 func TestARecoveryFindsTheWritesThatWereNotSynced(t *testing.T) {
 	needs.Declare(t, needs.Servers)
 	for setting, want := range map[string]verdicts.Answer{"always": verdicts.Holds, "everysec": verdicts.Violated} {
-		r := recoverFromLastImage(t, "redis size=2 set=appendfsync="+setting, false)
+		const pass = 2 // the first may come just as the load begins, when all writes are synced
+		r := recoverFromLastImage(t, "redis size=2 set=appendfsync="+setting, pass, false)
 		if r.Verdict.Kept != want {
 			t.Errorf("with %s: %s: %s", setting, r.Verdict.Kept, r.Verdict.Reason)
 		}
