@@ -74,7 +74,10 @@ func endure(t *testing.T, system string, length time.Duration) {
 	flat(t, heap)
 	nothingIsLost(t, r.Run, r.Counts)
 	t.Logf("verdict on %d reads: %s, promise %s", r.Verdict.Reads, r.Verdict.Class, r.Verdict.Answer())
-	if r.Verdict.Answer() != verdicts.Holds {
+	// Most faults are shorter than an election, so some kinds may never replace the leader.
+	isOtherDoubt := func(n verdicts.Note) bool { return n.Code != verdicts.CodeLeaderUnchanged }
+	lacksOnlyFailovers := r.Verdict.Answer() == verdicts.Undecided && len(r.Verdict.Doubts) > 0 && !slices.ContainsFunc(r.Verdict.Doubts, isOtherDoubt)
+	if r.Verdict.Answer() != verdicts.Holds && !lacksOnlyFailovers {
 		var told strings.Builder
 		must(t, reports.Text(&told, r.Run.Dir, r.Verdict, reports.TextOptions{Verbose: true}))
 		t.Errorf("promise %s:\n%s", r.Verdict.Answer(), told.String())

@@ -47,6 +47,7 @@ func run(t *testing.T, s *postgres.System, change func(*experiment.Experiment)) 
 		t.Fatal(err)
 	}
 	t.Setenv("TMPDIR", temp)
+	defer t.Setenv("TMPDIR", temporary) // for the next run of the same test
 	x := experiment.New(s)
 	x.Store, x.Seed, x.Load = store, 1, 4*time.Second
 	x.Faults = "none"
