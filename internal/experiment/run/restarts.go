@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xerrors"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/places/local"
 	"github.com/stalemate-io/stalemate/internal/runs"
@@ -18,7 +19,7 @@ import (
 // nemesis, and died is the error of the cluster. It returns nil unless these nodes explain both.
 func notRestarted(broken, died error) (found []runs.NotRestarted) {
 	var restarts []*nemesis.RestartError
-	for _, err := range unjoinErrors(broken) {
+	for _, err := range xerrors.Unjoin(broken) {
 		failed, ok := errors.AsType[*nemesis.RestartError](err)
 		if !ok {
 			return nil
@@ -36,7 +37,7 @@ func notRestarted(broken, died error) (found []runs.NotRestarted) {
 	if died == nil {
 		return silent
 	}
-	for _, err := range unjoinErrors(died) {
+	for _, err := range xerrors.Unjoin(died) {
 		dead, ok := errors.AsType[*local.DiedError](err)
 		i := slices.IndexFunc(silent, func(n runs.NotRestarted) bool { return ok && n.Node == dead.Node })
 		if i < 0 || errors.Is(err, local.ErrPortTaken) {
@@ -69,24 +70,12 @@ func crashedNodes(err error, down []runs.NotRestarted) (all []runs.Crash) {
 
 // diedErrors returns every DiedError that err wraps.
 func diedErrors(err error) (all []*local.DiedError) {
-	for _, part := range unjoinErrors(err) {
+	for _, part := range xerrors.Unjoin(err) {
 		if dead, ok := part.(*local.DiedError); ok {
 			all = append(all, dead)
 		} else {
 			all = append(all, diedErrors(errors.Unwrap(part))...)
 		}
-	}
-	return all
-}
-
-// unjoinErrors is the inverse of errors.Join.
-func unjoinErrors(err error) (all []error) {
-	if several, ok := err.(interface{ Unwrap() []error }); ok {
-		for _, e := range several.Unwrap() {
-			all = append(all, unjoinErrors(e)...)
-		}
-	} else if err != nil {
-		all = []error{err}
 	}
 	return all
 }
@@ -98,7 +87,7 @@ func (e oneLog) Unwrap() error { return e.error }
 
 func (e oneLog) Error() string {
 	text := e.error.Error()
-	for _, err := range unjoinErrors(e.error) {
+	for _, err := range xerrors.Unjoin(e.error) {
 		dead, ok := errors.AsType[*local.DiedError](err)
 		if !ok {
 			continue

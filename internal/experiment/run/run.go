@@ -27,6 +27,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xerrors"
 	"github.com/stalemate-io/stalemate/internal/crashimage"
 	"github.com/stalemate-io/stalemate/internal/driving/overlap"
 	"github.com/stalemate-io/stalemate/internal/experiment/failover"
@@ -171,7 +172,7 @@ func Record(ctx context.Context, job Job) (Result, error) {
 // restored, stalemate clean needs the run's folder.
 func isOnlyRefusal(err error) bool {
 	isOther := func(err error) bool { return !errors.As(err, new(*plan.RefusedError)) }
-	return err != nil && !slices.ContainsFunc(unjoinErrors(err), isOther)
+	return err != nil && !slices.ContainsFunc(xerrors.Unjoin(err), isOther)
 }
 
 // startAndRun starts the system, does the experiment on it and ends it. The outcome counts only

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xerrors"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/internal/places/local"
 	"github.com/stalemate-io/stalemate/internal/systems"
@@ -52,7 +53,7 @@ func (p Procedure) Run(ctx context.Context, node string) error {
 // shouldRetry reports whether an attempt has failed only because of exits that are worth a retry.
 func (p Procedure) shouldRetry(err error) bool {
 	isFinal := func(part error) bool { return p.nodeToRetry(part) == "" }
-	return err != nil && !slices.ContainsFunc(unjoin(err), isFinal)
+	return err != nil && !slices.ContainsFunc(xerrors.Unjoin(err), isFinal)
 }
 
 // nodeToRetry returns the node of an exit that is worth a retry, and "" for any other error.
@@ -76,17 +77,5 @@ func (a attempt) Died() error {
 		node := a.procedure.nodeToRetry(exit)
 		return node != "" && node != a.node
 	}
-	return errors.Join(slices.DeleteFunc(unjoin(a.procedure.Died()), isRetriedElsewhere)...)
-}
-
-// unjoin is the inverse of errors.Join.
-func unjoin(err error) (parts []error) {
-	joined, isJoined := err.(interface{ Unwrap() []error })
-	if !isJoined {
-		return []error{err}
-	}
-	for _, part := range joined.Unwrap() {
-		parts = append(parts, unjoin(part)...)
-	}
-	return parts
+	return errors.Join(slices.DeleteFunc(xerrors.Unjoin(a.procedure.Died()), isRetriedElsewhere)...)
 }
