@@ -158,7 +158,8 @@ func (s *State) findingsLike(f *Finding) []*Finding {
 
 // shouldReplace reports whether a finding is a worse degree of another, on which no work would be lost.
 func (f *Finding) shouldReplace(old *Finding) bool {
-	return f.isWorseThan(old.Symptom) && old.Shrinking == 0 && old.Repeats == 0 && old.FirstRun == ""
+	isUntouched := old.Shrinking == 0 && old.Repeats == 0 && old.FirstRun == ""
+	return isUntouched && f.isWorseThan(old.Symptom)
 }
 
 func (f *Finding) mergeVariants(other *Finding) {

@@ -222,8 +222,8 @@ func (s *State) mergeFinding(f *Finding) {
 	if better == (old.Failures > 0) {
 		better = f.Trial.faultCount() < old.Trial.faultCount()
 	}
-	isSameFinding := old.isRepeatedBy(f.Symptom) && old.sameCulprit(f.Symptom) && slices.Equal(f.Paths, old.Paths) && f.hasPointOf(old)
-	if better && isSameFinding {
+	hasSameSymptom := old.isRepeatedBy(f.Symptom) && old.sameCulprit(f.Symptom) && slices.Equal(f.Paths, old.Paths)
+	if better && hasSameSymptom && f.hasPointOf(old) {
 		f.Seen = old.Seen
 		f.Inherited = old.Inherited
 		f.Number = old.Number

@@ -53,7 +53,7 @@ type State struct {
 	Finished bool          `json:"finished"`
 	// Begun counts the trials that were drawn. A kill loses the trials in progress.
 	Begun int `json:"begun,omitempty"`
-	// Covered, Findings and Samples are about the last command, or that of each shard. They decide the result.
+	// Covered, Findings and Samples are about the last command, or each shard's last command. They decide the result.
 	Covered  Coverage   `json:"covered"`
 	Findings []*Finding `json:"findings,omitempty"`
 	// Samples names the last run of each result other than a finding.

@@ -82,7 +82,7 @@ func testedRequirements(required *runs.Required) Tested {
 // toolVersions are the entries of runs.Info.Versions that are not about the servers. The machines of one hunt may differ in them.
 var toolVersions = []string{"stalemate", "go", "java", "docker"}
 
-// testedVersions returns the servers' versions among those of a run.
+// testedVersions picks the servers' versions from all versions that a run has recorded.
 func testedVersions(versions map[string]string) Tested {
 	tested := Tested{}
 	for name, version := range versions {

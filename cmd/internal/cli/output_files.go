@@ -42,7 +42,7 @@ func WriteOutputFile(c *cobra.Command, path string, write func(io.Writer) error)
 	return outfile.Named(path, InputFiles(c)).WriteWith(write)
 }
 
-// saveOutputFile is WriteOutputFile for content that is in memory. It leaves a file alone that has this content.
+// saveOutputFile is WriteOutputFile for content that is in memory. A file of a run that has this content already is no error.
 func saveOutputFile(c *cobra.Command, path string, content []byte) error {
 	if refuseFileOfRun(path) != nil && hasContent(path, content) {
 		return nil

@@ -21,7 +21,7 @@ func lostEvidenceDoubt(lost string) verdicts.Note {
 }
 
 // findLostEvidence names what the run recorded and its new verdict v has not seen, or returns "". stored is the
-// verdict in the folder, or nil. isComparable is false if v is about other operations, such as those of one read path.
+// verdict in the folder, or nil. isComparable is false if v was checked with other settings, such as only one read path.
 func (s *Subject) findLostEvidence(stored, v *verdicts.Verdict, isComparable bool) string {
 	// A run that was killed or has failed may never have written its closing line, and has a doubt of its own.
 	endedEarly := runcheck.EndedEarly(&s.Run.Info)

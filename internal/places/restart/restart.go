@@ -21,7 +21,7 @@ const (
 
 // Procedure says how the nodes of a cluster are restarted.
 type Procedure struct {
-	// Start and Died are those of systems.Hosts.
+	// Start launches a node, and Died reports the nodes that have exited, as in systems.Hosts.
 	Start func(ctx context.Context, node string) error
 	Died  func() error
 	// Serves returns nil if a node serves.
