@@ -29,8 +29,8 @@ func offerOutcome(p *plan.Plan, c *table.Column) (choices []mapping.Choice) {
 	isCount := cell.IsNumber(values[0]) && (p.HasOwnNames || !slices.Contains(values, cell.Zero))
 	areFlags := passes(p, vocab.Flags, c) && !isCount
 	ofReads := valuesBesideResults(p, c)
-	// A status has one code for success, which reads and changes share.
-	isStatus := len(ofReads) == 1 && hasSuccessfulRequest(p, c, ofReads[0], func(r plan.Request) bool { return !vocab.Observes(r.Name) })
+	// A status has one code for success, which reads and changes share. In our own format, the type is the status.
+	isStatus := !p.HasOwnNames && len(ofReads) == 1 && hasSuccessfulRequest(p, c, ofReads[0], func(r plan.Request) bool { return !vocab.Observes(r.Name) })
 	for _, v := range values {
 		isOtherCode := (areFlags || isStatus) && !slices.Contains(ofReads, v)
 		code, _ := v.AsInt()
