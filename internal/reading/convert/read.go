@@ -137,8 +137,9 @@ func (in *input) read(o Options) (*reading, error) {
 		return direct, directErr
 	}
 	r, err := in.readTable(o)
-	isNoBetter := (err != nil && !IsDoubtful(err)) || (err == nil && slices.ContainsFunc(r.unusedFields(), isOwnRole))
-	if isRefused && isNoBetter { // package histories knows best what is wrong with its own format
+	isRefusedAgain := err != nil && !IsDoubtful(err)
+	dropsOwnField := err == nil && slices.ContainsFunc(r.unusedFields(), isOwnRole)
+	if isRefused && (isRefusedAgain || dropsOwnField) { // package histories knows best what is wrong with its own format
 		return direct, directErr
 	}
 	return r, err

@@ -102,7 +102,9 @@ func resultOf(p *plan.Plan, r plan.Request, given mapping.Mapping) table.Field {
 	value, output := p.Fields[vocab.Value], p.Fields[vocab.Output]
 	isResult := func(v histories.Value) bool { return cell.HasResult(v) || v == cell.Zero }
 	hasOwnAmount := hasAmount(r) && !slices.Equal(r.Argument, slices.Concat(value, p.Fields[vocab.Input]))
-	isInValue := vocab.Observes(r.Name) || p.HasCalls || hasOwnAmount || r.Name == "acquire" || r.Name == vocab.Ack
+	returnsValue := vocab.Observes(r.Name) || r.Name == vocab.Acquire || r.Name == vocab.Ack
+	isValueFree := p.HasCalls || hasOwnAmount // the argument is in another line or another field
+	isInValue := returnsValue || isValueFree
 	hasValues := isInValue && returnsSome(p, r.Function, value, isPresent)
 	// What the user calls the value is not replaced by a whole response.
 	isValueGiven := given.IsRoleGiven(vocab.Value.String()) && !given.IsRoleGiven(vocab.Output.String())

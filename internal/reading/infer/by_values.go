@@ -119,7 +119,7 @@ func findValueOfWrites(p *plan.Plan, write plan.Request, a *plan.Account) {
 	})
 	var value, output *table.Column
 	var candidates table.Field
-	most, mostUnread := 0, 0
+	most, maxOfRivals := 0, 0
 	hasKey := p.Kind != vocab.Requests || hasStandardField(p, p.Kind, vocab.Key)
 	for _, c := range free {
 		stored, count := storedIn(p, table.Field{c})
@@ -131,7 +131,7 @@ func findValueOfWrites(p *plan.Plan, write plan.Request, a *plan.Account) {
 		filled, _ := countEchoes(p, stored, table.Field{c})
 		mayBeValueBesideKey := !hasKey && !vocab.HasStandardName(c.Name, vocab.ID)
 		if echo == nil && (filled == 0 || mayBeValueBesideKey) {
-			mostUnread = max(mostUnread, len(stored))
+			maxOfRivals = max(maxOfRivals, len(stored))
 		}
 		isBetter := len(stored) > most || (len(stored) == most && !isWhole(c.At(c.First)) && isWhole(value.At(value.First))) // an offset comes back too
 		if echo != nil && isBetter {
@@ -139,7 +139,7 @@ func findValueOfWrites(p *plan.Plan, write plan.Request, a *plan.Account) {
 		}
 	}
 	switch {
-	case most > mostUnread:
+	case most > maxOfRivals:
 		p.Fields[vocab.Value] = append(table.Field{value}, p.Fields[vocab.Value]...)
 		if output != value {
 			p.Fields[vocab.Output] = table.Field{output}

@@ -53,7 +53,8 @@ func presetFor(t *table.Table) preset {
 	return preset{}
 }
 
-// leaveOutMarked removes the requests that --skip names, and refuses those of a preset that no model describes.
+// leaveOutMarked removes the requests that --skip names, and refuses a known program's requests if no model
+// describes them.
 func (known preset) leaveOutMarked(p *plan.Plan, _ mapping.Mapping, a *plan.Account) error {
 	skipped := findAll(p.Table, p.Skip)
 	unfit := findAll(p.Table, known.Unfit)

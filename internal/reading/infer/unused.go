@@ -18,11 +18,16 @@ import (
 
 // Unused returns the columns that have no role, and that the mapping does not mention.
 func Unused(p *plan.Plan) []*table.Column {
-	return slices.DeleteFunc(freeColumns(p), func(c *table.Column) bool {
-		isEmpty := c.WithoutObjects().Count == 0
-		isReadByChecks := p.HasOwnNames && (histories.IsRoleAnswerField(c.Name) || c.Name == "final?")
-		return isEmpty || isReadByChecks || p.HasWordsFor(c.Name) || !isInRequests(p, c)
-	})
+	return xslices.Filter(p.Table.Columns, func(c *table.Column) bool { return isUnused(p, c) })
+}
+
+func isUnused(p *plan.Plan, c *table.Column) bool {
+	isReadByChecks := p.HasOwnNames && (histories.IsRoleAnswerField(c.Name) || c.Name == "final?")
+	hasMeaning := !isFree(p, c) || isInValue(p, c) || p.HasWordsFor(c.Name)
+	if isReadByChecks || hasMeaning {
+		return false
+	}
+	return c.WithoutObjects().Count > 0 && isInRequests(p, c)
 }
 
 func isInRequests(p *plan.Plan, c *table.Column) bool {
@@ -71,7 +76,10 @@ func offerKey(p *plan.Plan, c *table.Column) []mapping.Choice {
 		return nil
 	}
 	// Each variant of a request may have its own field, as in input.Get.name and input.Put.name.
-	field := table.Field(xslices.Filter(Unused(p), func(other *table.Column) bool { return vocab.LastPart(other.Name) == vocab.LastPart(c.Name) }))
+	isVariant := func(other *table.Column) bool {
+		return vocab.LastPart(other.Name) == vocab.LastPart(c.Name) && isUnused(p, other)
+	}
+	field := table.Field(xslices.Filter(p.Table.Columns, isVariant))
 	if !slices.ContainsFunc(field, repeats) && len(field) == 1 {
 		return nil
 	}

@@ -43,7 +43,7 @@ type form struct {
 	columns      []*Column
 }
 
-// BeginFile makes the following records those of a file.
+// BeginFile starts a file. The records that are added next belong to it.
 func (t *Table) BeginFile(name string) {
 	t.Files = append(t.Files, name)
 	t.recent = [4]*form{}

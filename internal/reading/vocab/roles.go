@@ -229,6 +229,3 @@ func (r Rule) Rank(name string) int {
 func HasStandardName(name string, role Role) bool {
 	return slices.ContainsFunc(Rules, func(r Rule) bool { return r.Role == role && r.Rank(name) >= 0 })
 }
-
-// IsFlagName reports whether 0 and 1 stand for false and true in the field of an outcome. In a status, 0 may be success.
-func IsFlagName(name string) bool { return IsCalled(name, strings.Fields(flagNames)...) }
