@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/testing/formatstest"
+	"github.com/stalemate-io/stalemate/cmd/internal/formatstest"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
@@ -20,13 +20,11 @@ const shellWord = `(?:'[^']*'|\\.|[^\s';)])+`
 
 var (
 	// advisedFlags matches the flags on a line of their own, at the end of a command, or after a word such as "set".
-	advisedFlags = regexp.MustCompile(`(?m)(?:^ {4}|^  stalemate check \S+(?: --merge)? |\b(?:set|add|with|as in) )((?:--[a-z-]+(?:[ =]` + shellWord + `)?(?: |$|[;)]))*--[a-z-]+(?:[ =]` + shellWord + `)?)`)
-	offersNames  = regexp.MustCompile(`candidates: |NAME is one of |, found [^;]*; name`)
-	// blankInAdvice matches what the user has to fill in.
-	blankInAdvice = regexp.MustCompile(`NAME|FUNCTION|WORD`)
+	advisedFlags  = regexp.MustCompile(`(?m)(?:^ {4}|^  stalemate check \S+(?: --merge)? |\b(?:set|add|with|as in) )((?:--[a-z-]+(?:[ =]` + shellWord + `)?(?: |$|[;)]))*--[a-z-]+(?:[ =]` + shellWord + `)?)`)
+	offersNames   = regexp.MustCompile(`candidates: |NAME is one of |, found [^;]*; name`)
 	quotedOrPlain = regexp.MustCompile(`(?:'[^']*'|\S)+`)
 	// flagsOfReading say how to read a file. Other flags change what is required of it.
-	flagsOfReading = []string{"--field", "--function", "--word", "--returns", "--ignore", "--skip", "--time-unit", "--duration-unit", "--leader-per", "--offset-reset", "--order", "--pattern", "--keyed"}
+	flagsOfReading = []string{"--field", "--function", "--word", "--returns", "--ignore", "--skip", "--time-unit", "--duration-unit", "--leader-per", "--offset-reset", "--order", "--keyed"}
 )
 
 // adviceIn returns the lists of arguments that an output offers, except those that the user has to complete.
@@ -39,7 +37,8 @@ func adviceIn(out string) (all [][]string) {
 		}
 		flag, _, _ := strings.Cut(args[0], "=")
 		hasValue := len(args) > 1 || flag != args[0]
-		if slices.Contains(flagsOfReading, flag) && hasValue && !blankInAdvice.MatchString(match[1]) {
+		hasBlank := regexp.MustCompile(`NAME|FUNCTION|WORD`).MatchString(match[1])
+		if slices.Contains(flagsOfReading, flag) && hasValue && !hasBlank {
 			all = append(all, args)
 		}
 	}
@@ -79,7 +78,7 @@ func followAdviceOnFiles(t *testing.T, files []string) {
 			continue
 		}
 		advised++
-		if !followAdvice(t, args, out, maxRounds) && !blankInAdvice.MatchString(out) {
+		if !followAdvice(t, args, out, maxRounds) {
 			text, _ := os.ReadFile(file)
 			t.Errorf("no advice on %s leads to a verdict in %d rounds:\n%s\n%.600s", file, maxRounds, out, text)
 		}

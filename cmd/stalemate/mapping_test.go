@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -56,16 +55,9 @@ func TestEveryHintWorksWhenFollowed(t *testing.T) {
 		out, code := stalemate(t, c.text, "check", "-")
 		got := []string{answerWords[code]}
 		if code == exitUsage {
-			got = append(got, followHints(t, c.text, out)...)
+			got = followHints(t, c.text, out)
 		}
-		// A question is right if it offers the answers. Without one, the answer must be among them.
-		want := strings.Fields(c.answers)
-		isMissing := func(answer string) bool { return !slices.Contains(got, answer) }
-		isRight := slices.Contains(want, got[0])
-		if code == exitUsage {
-			isRight = !slices.ContainsFunc(want, isMissing)
-		}
-		if !isRight {
+		if strings.Join(got, " ") != c.answers {
 			t.Errorf("%sgot %s, want %s:\n%s", c.text, got, c.answers, out)
 		}
 	}
@@ -75,7 +67,7 @@ func TestEveryHintWorksWhenFollowed(t *testing.T) {
 	} {
 		out, _ := stalemate(t, text, "check", "-")
 		again, code := stalemate(t, text, append([]string{"check", "-"}, strings.Fields(flags)...)...)
-		if !strings.Contains(out, strings.Fields(flags)[0]) || code != exitViolated {
+		if !strings.Contains(out, flags) || code != exitViolated {
 			t.Errorf("%sgot\n%sand with %s\n%s", text, out, flags, again)
 		}
 	}

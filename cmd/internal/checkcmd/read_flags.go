@@ -70,9 +70,7 @@ func (f *readFlags) bind(command *pflag.FlagSet) {
 // history's format as the user named it, or "auto". Flags are applied on top of the file of
 // --mapping.
 func (f *readFlags) options(format string) (o convert.Options, err error) {
-	o = convert.Options{CSV: format == "csv"}
-	o.Order = mapping.Order(f.order)
-	o.ClockError = f.clockError
+	o = convert.Options{CSV: format == "csv", Order: mapping.Order(f.order), ClockError: f.clockError}
 	if o, err = o.WithMappingFile(f.mapping); err != nil {
 		return o, fmt.Errorf("--mapping %w", err)
 	}
@@ -93,7 +91,7 @@ func (f *readFlags) options(format string) (o convert.Options, err error) {
 	switch {
 	case !slices.Contains([]mapping.Order{"", mapping.ByFile, mapping.ByTime}, o.Order):
 		err = fmt.Errorf("--order %s: %s", f.order, suggest.Among(f.order, []mapping.Order{mapping.ByFile, mapping.ByTime}))
-	case o.ClockError < 0 || o.ClockError > mapping.MaxClockError:
+	case o.ClockError < 0 || o.ClockError > 24*time.Hour:
 		err = fmt.Errorf("--clock-error: expected 0 to 24h, found %v", o.ClockError)
 	case o.ClockError > 0 && o.Order == mapping.ByFile:
 		err = errors.New("--clock-error orders by time, and cannot be used with --order file")

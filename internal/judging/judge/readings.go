@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,29 +32,24 @@ func errReadingsUnchecked(ctx context.Context) error {
 
 // Files is like Judge for a subject that was read from files. read has the first reading, and can
 // produce the others. If the plausible readings give different final answers, the result is an
-// error that names the flags which select one.
+// error that names the flags which select one. A pass warns of each less plausible reading that may
+// give another answer.
 func Files(ctx context.Context, s Subject, read formats.Result, o Options) Result {
 	_, _, s.hasUnixTimes = read.UnixTimes()
 	for _, doubt := range DoubtsOfRunHistory(s.Name, read.History.Notes) {
 		s.AddDoubt(doubt)
 	}
 	o.Check = read.CheckOptions(o.Check)
-	var firstCheck time.Duration
 	judgeReading := func(reading formats.Reading) Result {
 		s.History = reading.History
 		s.Input = reading.Notes
 		o.Check.Default = reading.Initial
-		limited := o
-		if reading.IsDoubt {
-			limited.Check.Timeout = firstCheck + extraTimeForDoubt
-		}
-		return Judge(ctx, s, limited)
+		return Judge(ctx, s, o)
 	}
 	start := time.Now()
-	r := judgeReading(formats.Reading{History: read.History, Initial: cmp.Or(read.Initial, o.Check.Default), Notes: read.Notes})
-	firstCheck = time.Since(start)
+	r := judgeReading(formats.Reading{History: read.History, Initial: o.Check.Default, Notes: read.Notes})
 	if r.Answer() == verdicts.Violated {
-		if unproven, isUnproven := judgeDoubt(ctx, s, read, o, firstCheck); isUnproven {
+		if unproven, isUnproven := judgeDoubt(ctx, s, read, o, time.Since(start)); isUnproven {
 			return unproven
 		}
 	}
@@ -64,7 +58,7 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 	known := [2]Result{r}
 	agreement, err := read.Confirm(r.answerAndClass(), func(reading formats.Reading) (formats.Judgement, error) {
 		other := judgeReading(reading)
-		if !reading.IsDoubt && other.answerAndClass().Class != r.answerAndClass().Class {
+		if other.answerAndClass().Class != r.answerAndClass().Class {
 			known[1] = other
 		}
 		if ctx.Err() != nil && other.Answer() != verdicts.Violated {
@@ -109,6 +103,15 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 		r.Verdict.AdviseOnRoles(read.RoleAdvice, read.Resignation)
 		r.refreshUndecidedLeaderFindings(ctx)
 	}
+	// An assumption names a less plausible reading that may give another answer. Only a pass needs
+	// it as a warning.
+	for _, assumption := range agreement.Assumptions {
+		if r.Answer() == verdicts.Holds {
+			r.Verdict.Warn(verdicts.CodeAssumed, assumption)
+		} else {
+			r.Remark(assumption)
+		}
+	}
 	r.markRoutineNotes(read)
 	if agreement.Note != "" {
 		r.Remark(agreement.Note)
@@ -116,8 +119,6 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 	}
 	return r
 }
-
-const extraTimeForDoubt = 2 * time.Second
 
 // judgeDoubt returns the result for a failing history whose times may not prove the failure. With hardly any order to
 // go by, a search could take very long, and could at best end in undecided. So it gets about as long as the first check.
@@ -132,7 +133,7 @@ func judgeDoubt(ctx context.Context, s Subject, read formats.Result, o Options, 
 	s.History = doubt.History
 	s.Input = doubt.Notes
 	o.Check.Default = doubt.Initial
-	o.Check.Timeout = firstCheck + extraTimeForDoubt
+	o.Check.Timeout = firstCheck + 2*time.Second
 	r = Judge(ctx, s, o)
 	if r.Err != nil || r.Answer() == verdicts.Violated {
 		return r, r.Err != nil

@@ -13,13 +13,12 @@ type Answer string
 
 // The answers.
 const (
-	passes    Answer = "PASS"
-	fails     Answer = "FAIL"
-	undecided Answer = "UNDECIDED"
-	// unproven is the answer for a reading that fails, but whose Doubt does not.
-	unproven       Answer = "UNDECIDED BY ITS TIMES"
+	passes         Answer = "PASS"
+	fails          Answer = "FAIL"
+	undecided      Answer = "UNDECIDED"
 	nothingChecked Answer = "NOTHING TO CHECK"
 	refusedInput   Answer = "AN ERROR"
+	notTried       Answer = "NOT TRIED"
 )
 
 // A Judgement is the answer about one reading, and the class of its verdict if it has one.

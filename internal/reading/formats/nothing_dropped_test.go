@@ -11,7 +11,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
-	"github.com/stalemate-io/stalemate/internal/reading/plan"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
@@ -83,9 +82,9 @@ func TestGeneratedLogsGetNoWrongAnswer(t *testing.T) {
 					got := expect("without flags", convert.Options{}, allowed...)
 					expect("strict", convert.Options{Strict: true}, right, undecided, asksUser)
 					if log.explanation.IsSet() {
-						expect("explained", convert.Options{Settings: plan.Settings{Mapping: log.explanation}}, right)
+						expect("explained", convert.Options{Mapping: log.explanation}, right)
 					}
-					expect("with the saved mapping", convert.Options{Settings: plan.Settings{Mapping: savedMapping(t, convert.Options{}, text)}}, got)
+					expect("with the saved mapping", convert.Options{Mapping: savedMapping(t, convert.Options{}, text)}, got)
 				}
 			})
 		}
