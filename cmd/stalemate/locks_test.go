@@ -192,3 +192,16 @@ func TestAConvertedLogOfLocksKeepsItsAnswer(t *testing.T) {
 		}
 	}
 }
+
+func TestAGrantDuringALeaseFailsEvenIfTheLogEndsBeforeThatLease(t *testing.T) {
+	t.Parallel()
+	const first = "ts_ms,instance,event,ttl\n0,a,acquired,10s\n"
+	for log, want := range map[string]int{
+		first + "1500,b,acquired,10s\n2500,b,released,\n":                   exitViolated,
+		first + "1000,a,released,\n1500,b,acquired,10s\n2500,b,released,\n": exitHolds,
+	} {
+		if out, code := stalemate(t, log, "check", "-"); code != want {
+			t.Errorf("exit code %d, want %d, for\n%s\n%s", code, want, log, out)
+		}
+	}
+}

@@ -102,6 +102,12 @@ func applyLeases(events []*instanceEvent, clock electionClock, dropsHarmlessWork
 	for len(t.leased) > 0 {
 		t.expire(t.leased[0], t.leased[0].expiresAt)
 	}
+	// The log may end within a lease that another grant has cut. That grant was too early even so.
+	for _, h := range slices.Backward(t.leased) {
+		if h != t.latest {
+			t.expire(h, events[len(events)-1].recordedAt)
+		}
+	}
 	return t.leaseResult
 }
 
