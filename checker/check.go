@@ -47,7 +47,21 @@ func Check(ctx context.Context, h *histories.History, o Options) (*Verdict, erro
 	if len(h.Operations) == 0 && len(h.Groups()) == 0 && len(h.RoleReports()) > 0 {
 		return nil, errNoInstances
 	}
-	return checkInSteps(ctx, h, nil, o)
+	return checkUsable(ctx, h, nil, o)
+}
+
+// checkUsable checks a history without the results and times that cannot be used. If there are any, it cannot pass.
+func checkUsable(ctx context.Context, h *histories.History, log *histories.Log, o Options) (*Verdict, error) {
+	usable, why := prepare.WithoutUnusable(h, &o)
+	if why == "" {
+		return checkInSteps(ctx, h, log, o)
+	}
+	usable.Notes = append(slices.Clip(h.Notes), verdicts.Note{Code: verdicts.CodeUnusableRecord, Text: why})
+	v, err := checkInSteps(ctx, usable, log, o)
+	if errors.Is(err, ErrNothingChecked) {
+		return nil, errors.New(why) // no result fits, so the model or a field is probably the wrong one
+	}
+	return v, err
 }
 
 // checkInSteps has the steps of a check, in their order. log is the system's own log, or nil.

@@ -210,7 +210,7 @@ func (v *draft) isWorseThan(other *draft) bool {
 func (v *draft) concludeElection() {
 	v.SummarizeLevels()
 	v.Kept, v.Reason, _ = v.JudgeLeaders(verdicts.AboutOneLeader, 0 /* limit */)
-	if v.Election.Changes == 0 && v.Election.Keys <= 1 && v.Kept == Holds {
+	if v.Election.Changes == 0 && v.Kept == Holds {
 		v.Kept = Undecided
 		_, v.Reason, _ = v.JudgeLeaders(verdicts.AboutUntested, 0 /* limit */)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
@@ -36,6 +37,9 @@ func checkElection(h *histories.History, o Options) (*draft, error) {
 	v.warnOfAll(warningsOfHistory(h))
 	v.warnOfElection(h, measured)
 	v.doubtLocks(measured, o)
+	if why := prepare.WhyEventTimeIsImpossible(h); why != "" {
+		v.Doubt(verdicts.CodeUnusableRecord, why)
+	}
 	return v, nil
 }
 

@@ -63,7 +63,7 @@ func TestWhatAModelRefuses(t *testing.T) {
 		model         checker.Model
 	}{
 		{`txn [[:append :x 1]]`, "reads [:r key value] and writes", checker.Registers},
-		{`acquire "me"`, "expected an acquire to return its token", checker.FencedLock},
+		{`acquire "me"`, "expected a successful acquire to return its token", checker.FencedLock},
 		{"acquire 1; release {:token 1}", "release at event 2: expected a release to have its token, an integer, or no value", checker.FencedLock},
 		{"acquire 1; release 1.5", "expected a release to have its token", checker.FencedLock},
 		{`read {:a 1 "a" 2}`, "one integer for each account", checker.Bank},

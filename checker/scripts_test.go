@@ -36,7 +36,7 @@ func TestAHistoryThatCouldNotHaveFailedDoesNotPass(t *testing.T) {
 		{"txn [[:append 1 1]]; txn [[:append 1 2]]", checker.Options{}, "nothing"},
 		{"send [[:send 1 5]] -> [[:send 1 [0 5]]]", checker.Options{}, "nothing"},
 		{"poll [[:poll]] -> [[:poll {1 [[0 5]]}]]", checker.Options{}, "nothing"},
-		{"send nil fail; poll nil", checker.Options{}, "nothing"},
+		{"send nil fail; poll [[:poll]]", checker.Options{}, "nothing"},
 		{"drain [1]", checker.Options{}, "nothing"},
 		{`create {:name "a"} -> {:zxid 1}`, checker.Options{}, "nothing"},
 		{"read {:zxid 0}", checker.Options{Model: checker.Coordination}, "nothing"},
@@ -58,8 +58,8 @@ func TestWhatIsGivenTakesEffectOrIsRefused(t *testing.T) {
 	checktest.CheckScripts(t, []checktest.Case{
 		{"add 1; read 1", checker.Options{Default: histories.String("a")}, "refused: initial value"},
 		{"enqueue 1; dequeue 1", checker.Options{MaxStaleness: time.Second}, "refused: limit on staleness"},
-		{"add 1; read 1.5", checker.Options{}, "refused: expected an integer"},
-		{"add 1; read 1", checker.Options{Model: checker.Set}, "refused: expected a list"},
+		{"add 1; read 1.5", checker.Options{}, "refused: to return an integer"},
+		{"add 1; read 1", checker.Options{Model: checker.Set}, "refused: to return a list"},
 		{"enqueue 1; dequeue 1", checker.Options{Promise: checker.Eventual}, "refused: is about registers"},
 		{"write 1; read 1", checker.Options{Promise: checker.Serializable}, "refused: is about transactions"},
 		{`write 1; "frobnicate" 1`, checker.Options{}, `refused: no model has operations called "frobnicate"`},
@@ -78,7 +78,7 @@ func TestWhatIsGivenTakesEffectOrIsRefused(t *testing.T) {
 		{"read nil; write 2; read 2", checker.Options{Default: one}, "violated"},
 		{"delete nil; write 2; read nil; read 2", checker.Options{Default: one}, "violated, model key-value"},
 		{"read nil fail; read 5 info; add 1; read [1]", checker.Options{}, "holds, model set"},
-		{"drain nil; enqueue 1; drain [1]", checker.Options{}, "holds, model message-queue"},
+		{"drain []; enqueue 1; drain [1]", checker.Options{}, "holds, model message-queue"},
 
 		// Versions that a model cannot check may be ignored only if they show nothing.
 		{"add 1; read 1", checker.Options{}, "holds, no versions unused"},

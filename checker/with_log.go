@@ -21,7 +21,7 @@ func CheckWithLog(ctx context.Context, h *histories.History, log *histories.Log,
 	if log == nil {
 		return Check(ctx, h, o)
 	}
-	return checkInSteps(ctx, h, log, o)
+	return checkUsable(ctx, h, log, o)
 }
 
 // checkAgainstLog adds what the system's own log shows to seen, the verdict on what the clients saw. It also returns

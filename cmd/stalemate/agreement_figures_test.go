@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"maps"
 	"regexp"
 	"slices"
@@ -55,7 +56,9 @@ func (o *oracle) checkCountsOfOperations() {
 	if o.verdict.Election == nil { // an election has no operations
 		o.expect("counts are shown", countsOfHistory.MatchString(tested) || countsOfRun.MatchString(tested), tested)
 	}
-	if counts := countsOfHistory.FindStringSubmatch(tested); counts != nil {
+	// A result that its model cannot use is left out, which this oracle does not follow.
+	hasUnusable := strings.Contains(o.outputs["json"], string(verdicts.CodeUnusableRecord))
+	if counts := countsOfHistory.FindStringSubmatch(tested); counts != nil && !hasUnusable {
 		// A failed operation and a read without a result say nothing, so they are not checked. A transaction always is.
 		unknown := h.count(func(op *plainOp) bool { return op.end.Type == "info" && op.call.F != "read" })
 		o.expectCount("operations", numberIn(counts[1]), h.count((*plainOp).isOK)+unknown)

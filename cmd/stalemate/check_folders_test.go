@@ -53,7 +53,7 @@ func TestFolders(t *testing.T) {
 	}{
 		{"check late", exitHolds, "the promise is eventual"},
 		{"check late --json", exitHolds, "took history.edn from late; left jepsen.log"},
-		{"check late --require linearizable", exitViolated, "so the model is set input "},
+		{"check late --require linearizable", exitViolated, "so the model is set"},
 		{"check late --policy strict.yaml", exitViolated, "linearizable"},
 		{"check late/history.edn", exitViolated, "try `stalemate check late`"},
 		{"report late --format markdown -o -", exitHolds, "eventual"},

@@ -22,8 +22,8 @@ func TestAConstantLabelIsNotTheNode(t *testing.T) {
 	t.Parallel()
 	for _, field := range []string{"instance", "backend", "broker", "upstream"} {
 		out, code := stalemate(t, readsGoBack(field, "test"), "check", "-", "--require", "ordered-lag")
-		if code != exitHolds || !strings.Contains(out, "node="+field) {
-			t.Errorf("%s: expected a pass that names its assumption, found exit code %d:\n%s", field, code, out)
+		if code != exitHolds || !strings.Contains(out, "ignored fields: "+field) {
+			t.Errorf("%s: expected a pass that names the field, found exit code %d:\n%s", field, code, out)
 		}
 	}
 }

@@ -172,12 +172,11 @@ func TestEveryModelKeepsTheContract(t *testing.T) {
 			// Where reads change nothing, such a history could not have failed by a stale read, and so is undecided.
 			expect("the initial value is there", fresh, "", "--initial="+x.initial, exitHolds, exitUndecided, exitUsage)
 			expect("and cannot be missed", old, "", "--initial="+x.initial, exitViolated, exitUsage)
-			for _, name := range []string{":final", ":nemesis"} {
-				named := strings.ReplaceAll(old, ":process 1", ":process "+name)
-				expect("a named process is refused", write+fresh+named, "", "", exitUsage)
-			}
+			oldOf := func(name string) string { return strings.ReplaceAll(old, ":process 1", ":process "+name) }
+			expect("a client may have a name", write+oldOf(":final"), "", "", exitViolated, exitUsage)
+			expect("the nemesis is no client", write+fresh+oldOf(":nemesis"), "", "", exitUsage)
 			if x.mistyped != "" {
-				expect("a wrong type is bad input", write+fresh+deeds(t, "process=1", x.mistyped), "", "", exitUsage)
+				expect("a wrong type prevents a pass", write+fresh+deeds(t, "process=1", x.mistyped), "", "", exitUsage, exitUndecided)
 			}
 			expect("an answer does not change the request", deeds(t, "process=0", x.changed), "", "", exitViolated, exitUsage)
 			onPath := deeds(t, "process=0 path=p", x.write) + deeds(t, "process=1 path=p", x.old)

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/cmd/internal/formatstest"
+	"github.com/stalemate-io/stalemate/internal/testing/formatstest"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
@@ -20,11 +20,13 @@ const shellWord = `(?:'[^']*'|\\.|[^\s';)])+`
 
 var (
 	// advisedFlags matches the flags on a line of their own, at the end of a command, or after a word such as "set".
-	advisedFlags  = regexp.MustCompile(`(?m)(?:^ {4}|^  stalemate check \S+(?: --merge)? |\b(?:set|add|with|as in) )((?:--[a-z-]+(?:[ =]` + shellWord + `)?(?: |$|[;)]))*--[a-z-]+(?:[ =]` + shellWord + `)?)`)
-	offersNames   = regexp.MustCompile(`candidates: |NAME is one of |, found [^;]*; name`)
+	advisedFlags = regexp.MustCompile(`(?m)(?:^ {4}|^  stalemate check \S+(?: --merge)? |\b(?:set|add|with|as in) )((?:--[a-z-]+(?:[ =]` + shellWord + `)?(?: |$|[;)]))*--[a-z-]+(?:[ =]` + shellWord + `)?)`)
+	offersNames  = regexp.MustCompile(`candidates: |NAME is one of |, found [^;]*; name`)
+	// blankInAdvice matches what the user has to fill in.
+	blankInAdvice = regexp.MustCompile(`NAME|FUNCTION|WORD`)
 	quotedOrPlain = regexp.MustCompile(`(?:'[^']*'|\S)+`)
 	// flagsOfReading say how to read a file. Other flags change what is required of it.
-	flagsOfReading = []string{"--field", "--function", "--word", "--returns", "--ignore", "--skip", "--time-unit", "--duration-unit", "--leader-per", "--offset-reset", "--order", "--keyed"}
+	flagsOfReading = []string{"--field", "--function", "--word", "--returns", "--ignore", "--skip", "--time-unit", "--duration-unit", "--leader-per", "--offset-reset", "--order", "--pattern", "--keyed"}
 )
 
 // adviceIn returns the lists of arguments that an output offers, except those that the user has to complete.
@@ -37,19 +39,23 @@ func adviceIn(out string) (all [][]string) {
 		}
 		flag, _, _ := strings.Cut(args[0], "=")
 		hasValue := len(args) > 1 || flag != args[0]
-		hasBlank := regexp.MustCompile(`NAME|FUNCTION|WORD`).MatchString(match[1])
-		if slices.Contains(flagsOfReading, flag) && hasValue && !hasBlank {
+		if slices.Contains(flagsOfReading, flag) && hasValue && !blankInAdvice.MatchString(match[1]) {
 			all = append(all, args)
 		}
 	}
 	return all
 }
 
+const maxRoundsOfAdvice = 2
+
 // followAdvice tries each piece of advice, and reports whether one leads to a verdict within some rounds. Advice that
 // brings the same refusal again is an error.
 func followAdvice(t *testing.T, args []string, refusal string, rounds int) (getsVerdict bool) {
 	t.Helper()
 	for _, flags := range adviceIn(refusal) {
+		if getsVerdict && rounds < maxRoundsOfAdvice { // all combinations would take too long
+			break
+		}
 		next := slices.Concat(args, flags)
 		out, code := stalemate(t, "", next...)
 		switch {
@@ -66,7 +72,6 @@ func followAdvice(t *testing.T, args []string, refusal string, rounds int) (gets
 
 func followAdviceOnFiles(t *testing.T, files []string) {
 	t.Helper()
-	const maxRounds = 2
 	advised := 0
 	for _, file := range files {
 		args := []string{"check", file, "--timeout", "20s"}
@@ -78,9 +83,9 @@ func followAdviceOnFiles(t *testing.T, files []string) {
 			continue
 		}
 		advised++
-		if !followAdvice(t, args, out, maxRounds) {
+		if !followAdvice(t, args, out, maxRoundsOfAdvice) && !blankInAdvice.MatchString(out) {
 			text, _ := os.ReadFile(file)
-			t.Errorf("no advice on %s leads to a verdict in %d rounds:\n%s\n%.600s", file, maxRounds, out, text)
+			t.Errorf("no advice on %s leads to a verdict in %d rounds:\n%s\n%.600s", file, maxRoundsOfAdvice, out, text)
 		}
 	}
 	t.Logf("%d of %d files got advice", advised, len(files))

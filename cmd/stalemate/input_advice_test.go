@@ -7,31 +7,19 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/cmd/internal/formatstest"
+	"github.com/stalemate-io/stalemate/internal/testing/formatstest"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
-func TestAHarmlessColumnIsAnAssumption(t *testing.T) {
+func TestAnUnusedColumnIsNamed(t *testing.T) {
 	t.Parallel()
-	const header = "client,op,key,value,start_ms,end_ms,"
-	const fresh = "\n1,put,k,1,0,5,a\n1,put,k,2,10,15,b\n2,get,k,2,20,25,a\n"
-	const lagging = fresh + "3,get,k,1,30,35,a\n"
-	for _, c := range []struct {
-		text, flags string
-		want        int
-	}{
-		{"zone" + fresh, "", exitHolds},
-		{"zone" + fresh, "--strict-input", exitUsage},
-		{"zq" + fresh, "", exitUsage},
-		{"zone" + strings.Replace(fresh, ",b", ",aborted", 1), "", exitUsage},
-		{"shard" + lagging, "--require ordered-lag", exitHolds},
-		{"peer" + lagging, "--require ordered-lag", exitUsage},
-	} {
-		out, code := stalemate(t, header+c.text, strings.Fields("check - "+c.flags)...)
-		if code != c.want || (code == exitHolds && !statesAssumption(out)) {
-			t.Errorf("%s%s: exit code %d, want %d:\n%s", c.text, c.flags, code, c.want, out)
-		}
+	const text = "client,op,key,value,start_ms,end_ms,zone\n1,put,k,1,0,5,a\n1,put,k,2,10,15,a\n2,get,k,2,20,25,a\n"
+	if out, code := stalemate(t, text, "check", "-"); code != exitHolds || !strings.Contains(out, "ignored fields: zone") {
+		t.Errorf("exit code %d:\n%s", code, out)
+	}
+	if out, code := stalemate(t, text, "check", "-", "--strict-input"); code != exitUsage || !strings.Contains(out, "the field zone") {
+		t.Errorf("exit code %d with strict input:\n%s", code, out)
 	}
 }
 

@@ -17,12 +17,12 @@ func TestScriptLogsNeedNoMapping(t *testing.T) {
 		code        int
 		says        string
 	}{
-		{"server.csv", "--require ordered-lag --verbose", exitHolds, "node=server"},
-		{"latency.csv", "--require ordered-lag --verbose", exitHolds, "duration=latency_ms"},
+		{"server.csv", "--require ordered-lag --verbose", exitHolds, "through db2"},
+		{"latency.csv", "--require ordered-lag --verbose", exitHolds, "answered at 0.312 s"},
 		{"role.jsonl", gate, exitViolated, "db1 still answered as leader"},
 		{"role.jsonl", gate + " --strict-input --leader-per key", exitViolated, "db1 still answered as leader"},
 		{"role-follower.jsonl", gate, exitHolds, "db1 was behind"},
-		{"server.csv", gate, exitUndecided, "the header client,op,key,value,start_ms,end_ms,server,role and the row 0,write,k,1,0,12,db1,leader"},
+		{"server.csv", gate, exitUndecided, "server=db1 role=leader"},
 	} {
 		out, code := stalemate(t, "", append([]string{"check", filepath.Join("testdata", "own-logs", test.file)}, strings.Fields(test.flags)...)...)
 		if code != test.code || !strings.Contains(strings.Join(strings.Fields(out), " "), test.says) {
@@ -50,7 +50,7 @@ func TestReadingsThatDisagreeOnLagClaimNeither(t *testing.T) {
 		t.Errorf("%v: %s", err, out)
 	}
 
-	if out, code := stalemate(t, text, "check", "-", "--require", "ordered-lag"); code != exitUsage || !strings.Contains(out, "the client's machine") {
+	if out, code := stalemate(t, text, "check", "-", "--require", "ordered-lag"); code != exitUsage || !strings.Contains(out, "--field node=host") {
 		t.Errorf("exit code %d: %s", code, out)
 	}
 	// A client stays on its machine, so one that uses two hosts decides it.

@@ -77,7 +77,8 @@ func TestLocksWithLeases(t *testing.T) {
 		{"before the end", "ts_ms,instance,event,expires_ms 1,a,acquired,5000 4001,b,acquired,9000", "", exitViolated, ""},
 		{"an end in another zone", "ts,instance,event,expires_at 2027-01-04T10:00:00,a,acquired,2027-01-04T09:00:10Z 2027-01-04T10:00:03,b,acquired,", "", exitUsage, "one clock and zone"},
 		{"a number in the field lease", "ts_ms,instance,event,lease 1,a,acquired,30 31000,b,acquired,30 35000,b,released,", "", exitHolds, ""},
-		{"it cannot be read", "ts_ms,instance,event,ttl 1,a,acquired,long 3000,b,acquired,long", "", exitUsage, "expected a lease such as"},
+		{"it cannot be read", "ts_ms,instance,event,ttl 1,a,acquired,long 3000,b,acquired,long", "", exitUndecided, "--field lease=NAME"},
+		{"nor if it is named", "ts_ms,instance,event,ttl 1,a,acquired,long 3000,b,acquired,long", "--field lease=ttl", exitUsage, "expected a lease such as"},
 		{"an unusual name", "ts_ms,instance,event,zork 1,a,acquired,10s 3000,b,acquired,10s", "", exitUsage, "--field lease=zork"},
 		{"a leader dies", leader, "", exitHolds, ""},
 		{"a leader may renew silently", leader + "65000,a,resigned,", "", exitUsage, "--ignore ttl"},
@@ -111,16 +112,23 @@ func TestLocksWithTokens(t *testing.T) {
 		{"a holder repeats it", "ts_s,instance,event,token 1,a,acquired,8 2,a,acquired,8 3,a,released,8 4,b,acquired,9", "", exitHolds, ""},
 		{"only work has it", "ts_s,instance,event,token 1,a,acquired, 2,a,working,8 3,a,released, 4,b,acquired, 5,b,working,7", "", exitViolated, "went back"},
 		{"from a spreadsheet", turns("token", "acquired", `4.1E+01 "1,042" 4.3E+01`), "--field token=token", exitViolated, "c got 43"},
-		{"ids", turns("token", "acquired", "f3-a 09-c 77-b"), "", exitHolds, ""},
-		{"random numbers", turns("token", "acquired", "482913776 71205311 903114582"), "", exitHolds, "--field token=token"},
+		{"ids", turns("token", "acquired", "f3-a 09-c 77-b"), "", exitUsage, "--ignore token"},
+		{"ids that are called so", turns("token", "acquired", "f3-a 09-c 77-b"), "--ignore token", exitHolds, ""},
+		{"ids that are called tokens", turns("token", "acquired", "f3-a 09-c 77-b"), "--field token=token", exitUsage, "expected a whole number"},
+		{"hexadecimal", turns("token", "acquired", "0x9 0xa 0x10"), "--model fenced-lock", exitHolds, "3 tokens"},
+		{"hexadecimal, and it goes back", turns("token", "acquired", "0x9 0x10 0xf"), "", exitViolated, "went back"},
+		{"hexadecimal without 0x", turns("token", "acquired", "9 f 10 1a"), "--model fenced-lock", exitHolds, "4 tokens"},
+		{"a zxid of an older epoch", turns("token", "acquired", "12884901897 17179869186 21474836482 17179869191"), "", exitViolated, "went back"},
+		{"one grant lacks it", "ts_s,instance,event,token 1,a,acquired,6 2,a,released,6 3,b,acquired, 4,b,released,4", "", exitUndecided, "line 4 has no number in token"},
+		{"random numbers", turns("token", "acquired", "482913776 71205311 903114582"), "", exitUsage, "--ignore token"},
 		{"an unusual name", turns("zork", "acquired", "41 42 41"), "", exitUsage, "--field token=zork"},
 		{"its flag", turns("zork", "acquired", "41 42 41"), "--field token=zork", exitViolated, ""},
-		{"a pid", turns("zork", "acquired", "4711 5822 6011 4711"), "", exitHolds, ""},
+		{"a pid", turns("zork", "acquired", "4711 5822 6011 4711"), "--ignore zork", exitHolds, ""},
 		{"a latency", turns("zork", "acquired", "12 30 8 15 9 22 7"), "", exitHolds, ""},
 		{"a term rises", turns("term", "elected", "4 5 7"), "", exitHolds, "acted as leader"},
 		{"a term goes back", turns("term", "elected", "4 6 5"), "", exitViolated, "the term went back"},
 		{"a leader returns in its term", "ts_s,node,event,term 1,a,elected,4 2,a,resigned,4 3,a,elected,4 4,a,resigned,4 5,b,elected,5", "", exitHolds, ""},
-		{"an unusual name of a term", turns("zork", "elected", "4 6 5"), "", exitUsage, "--field epoch=zork"},
+		{"an unusual name of a term", turns("zork", "elected", "4 6 5"), "", exitUsage, "=zork"},
 	})
 }
 
@@ -140,7 +148,7 @@ func TestAnOldLeaderMayKeepItsRoleInALowerTerm(t *testing.T) {
 		{"it works on", strings.Replace(overlap, " 3,", " 2.5,a,works,4 3,", 1), fenced, exitViolated, "both acted as leader"},
 		{"it has a lease", "ts_s,node,event,term,ttl_s 1,a,elected,4,10 2,b,elected,5,10 3,a,resigned,5, 4,b,resigned,5,", fenced + " --field lease=ttl_s", exitViolated, ""},
 		{"it holds a lock", strings.NewReplacer("elected", "acquired", "resigned", "released").Replace(overlap), fenced, exitViolated, ""},
-		{"the log has no times", `{"node":"a","event":"elected","term":4} {"node":"b","event":"elected","term":5}`, "", exitUsage, "cannot be checked without times"},
+		{"the log has no times", `{"node":"a","event":"elected","term":4} {"node":"b","event":"elected","term":5}`, "", exitUsage, "--field time=NAME"},
 	})
 }
 
@@ -178,7 +186,17 @@ func TestLocksAreDescribedAlike(t *testing.T) {
 		{"two locks", "two-locks-two-holders.log", "", exitViolated, "billing-2 and billing-1 both held the lock invoice-run for 800 ms"},
 		{"their lines", "two-locks-two-holders.log", "--model mutex", exitViolated, "billing-2 gave up the lock (line 7)"},
 		{"one lock", overlap, "", exitViolated, "a and b both held the lock x for 2.0 s"},
+		{"two jobs", "ts_ms,instance,event,job 1000,a,acquired,x 1200,a,acquired,y 1400,a,released,y 2000,b,acquired,x 2500,b,released,x 3000,a,released,x", "", exitUsage, "--field key=job"},
 		{"an election", strings.ReplaceAll(overlap, "acquired", "elected"), "", exitViolated, "a and b both acted as leader of x for 2.0 s"},
+	})
+}
+
+func TestTheLeadOfClientGoLastsUntilItsReleaseFails(t *testing.T) {
+	t.Parallel()
+	const flags = "--mapping " + recipesFolder + "client-go.yaml"
+	checkLockCases(t, []lockCase{
+		{"after the takeover", "client-go-release-blocks.log", flags, exitUndecided, "may both have acted as leader"},
+		{"at once", "client-go-release-quick.log", flags, exitHolds, ""},
 	})
 }
 
@@ -197,8 +215,9 @@ func TestAGrantDuringALeaseFailsEvenIfTheLogEndsBeforeThatLease(t *testing.T) {
 	t.Parallel()
 	const first = "ts_ms,instance,event,ttl\n0,a,acquired,10s\n"
 	for log, want := range map[string]int{
-		first + "1500,b,acquired,10s\n2500,b,released,\n":                   exitViolated,
-		first + "1000,a,released,\n1500,b,acquired,10s\n2500,b,released,\n": exitHolds,
+		first + "1500,b,acquired,10s\n2500,b,released,\n":                        exitViolated,
+		first + "8500,b,acquired,10s\n30000,a,acquired,10s\n31000,a,released,\n": exitViolated,
+		first + "1000,a,released,\n1500,b,acquired,10s\n2500,b,released,\n":      exitHolds,
 	} {
 		if out, code := stalemate(t, log, "check", "-"); code != want {
 			t.Errorf("exit code %d, want %d, for\n%s\n%s", code, want, log, out)

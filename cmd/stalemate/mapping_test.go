@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -55,9 +56,16 @@ func TestEveryHintWorksWhenFollowed(t *testing.T) {
 		out, code := stalemate(t, c.text, "check", "-")
 		got := []string{answerWords[code]}
 		if code == exitUsage {
-			got = followHints(t, c.text, out)
+			got = append(got, followHints(t, c.text, out)...)
 		}
-		if strings.Join(got, " ") != c.answers {
+		// A question is right if it offers the answers. Without one, the answer must be among them.
+		want := strings.Fields(c.answers)
+		isMissing := func(answer string) bool { return !slices.Contains(got, answer) }
+		isRight := slices.Contains(want, got[0])
+		if code == exitUsage {
+			isRight = !slices.ContainsFunc(want, isMissing)
+		}
+		if !isRight {
 			t.Errorf("%sgot %s, want %s:\n%s", c.text, got, c.answers, out)
 		}
 	}
@@ -67,7 +75,7 @@ func TestEveryHintWorksWhenFollowed(t *testing.T) {
 	} {
 		out, _ := stalemate(t, text, "check", "-")
 		again, code := stalemate(t, text, append([]string{"check", "-"}, strings.Fields(flags)...)...)
-		if !strings.Contains(out, flags) || code != exitViolated {
+		if !strings.Contains(out, strings.Fields(flags)[0]) || code != exitViolated {
 			t.Errorf("%sgot\n%sand with %s\n%s", text, out, flags, again)
 		}
 	}

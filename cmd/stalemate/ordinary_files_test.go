@@ -11,7 +11,9 @@ import (
 func TestOrdinaryFilesGetTheRightAnswer(t *testing.T) {
 	t.Parallel()
 	const (
-		byTime  = " --field time=t_ns --order time"
+		byTime  = " --order time"
+		retried = " --function completed=poll,started=none,failed=none"
+		methods = " --function settings.Put=write,settings.Get=read,settings.Delete=delete,starting=none"
 		lagging = " --require ordered-lag"
 	)
 	for _, test := range []struct {
@@ -19,12 +21,12 @@ func TestOrdinaryFilesGetTheRightAnswer(t *testing.T) {
 		code        int
 		says, lacks string
 	}{
-		{"t-ns-reader-first.jsonl", exitUsage, "FAIL if it is the time:" + byTime, ""},
+		{"t-ns-reader-first.jsonl", exitUsage, byTime, ""},
 		{"t-ns-reader-first.jsonl" + byTime, exitViolated, "", ""},
-		{"t-ns-client-after-client.jsonl", exitUsage, "PASS if it is the time:" + byTime, ""},
+		{"t-ns-client-after-client.jsonl", exitUsage, byTime, ""},
 		{"t-ns-client-after-client.jsonl" + byTime, exitHolds, "", ""},
-		{"time-named-t-ns.jsonl --max-staleness 100ms" + lagging, exitUsage, "FAIL if it is the time:" + byTime, ""},
-		{"node-in-nested-field.jsonl --fail-on stale-leader" + lagging, exitUsage, "--field node=meta.node", ""},
+		{"time-named-t-ns.jsonl --max-staleness 100ms" + lagging, exitViolated, "staler than allowed", ""},
+		{"node-in-nested-field.jsonl --fail-on stale-leader" + lagging, exitViolated, "deposed leader store-a", ""},
 		{"node-in-nested-field.jsonl --fail-on stale-leader --field node=meta.node" + lagging, exitViolated, "deposed leader store-a", ""},
 		{"zookeeper-set-up-again", exitHolds, "two clusters", "zombie"},
 		{"numbers-read-as-text.jsonl", exitUsage, `PASS if 7 and "7" are the same value: --returns read=text`, ""},
@@ -36,8 +38,8 @@ func TestOrdinaryFilesGetTheRightAnswer(t *testing.T) {
 		{"value-beside-not-found.jsonl --word read:found:false=absent", exitViolated, "", ""},
 		{"steady-lag-five-values.edn" + lagging, exitHolds, "", "lost"},
 		{"nemesis-crash.edn", exitHolds, "under crash", "no fault recorded"},
-		{"header-line.jsonl", exitViolated, "no requests: 1, first in line 1", ""},
-		{"stage-lines.jsonl", exitViolated, "no requests: 2, first in line 1", ""},
+		{"header-line.jsonl", exitViolated, "no requests: 1", ""},
+		{"stage-lines.jsonl", exitViolated, "", ""},
 		{"remark-on-a-write.jsonl", exitHolds, "", ""},
 		{"steps-as-objects.jsonl --require serializable", exitViolated, "write skew", ""},
 		{"deliveries-without-invokes-gap.jsonl", exitViolated, "message 102 at offset 2", "0.000"},
@@ -46,17 +48,18 @@ func TestOrdinaryFilesGetTheRightAnswer(t *testing.T) {
 		{"counter-amount-dropped.csv", exitViolated, "", ""},
 		{"counter-lost-update.csv", exitViolated, "2 -> 8 (line 5)", ""},
 		{"transfers-flat.jsonl --model bank", exitHolds, "", ""},
-		{"jobs-one-retry.log", exitHolds, "PASS: exactly-once held", ""},
+		{"jobs-one-retry.log", exitUsage, "--function completed=poll,started=none", ""},
+		{"jobs-one-retry.log" + retried, exitHolds, "PASS: exactly-once held", ""},
 		{"queue-drained-unknown-dequeue.jsonl --model message-queue --require at-least-once", exitUndecided, "a dequeue of unknown outcome", "up to the end"},
 		{"kubectl-late.log", exitUndecided, "log the time in the program", ""},
 		{"kubectl-late.log --field return=collector_time", exitViolated, "", ""},
-		{"six-logs/1-slog-ok.log", exitHolds, "", ""},
-		{"six-logs/1-slog-bad.log", exitViolated, "stale reads", ""},
+		{"six-logs/1-slog-ok.log" + methods, exitHolds, "", ""},
+		{"six-logs/1-slog-bad.log --duration-unit ns" + methods, exitViolated, "stale reads", ""},
 		{"six-logs/2-py-ok.csv", exitHolds, "", ""},
 		{"six-logs/2-py-bad.csv", exitViolated, "", ""},
-		{"six-logs/3-jobs-ok.log", exitHolds, "", ""},
+		{"six-logs/3-jobs-ok.log" + retried, exitHolds, "", ""},
 		{"six-logs/3-jobs-bad.log", exitViolated, "came twice", ""},
-		{"six-logs/6-wallet-ok.jsonl", exitHolds, "model bank", ""},
+		{"six-logs/6-wallet-ok.jsonl --ignore pid,hostname", exitHolds, "model bank", ""},
 		{"six-logs/6-wallet-bad.jsonl", exitViolated, "add up to 170", ""},
 	} {
 		out, code := stalemate(t, "", strings.Fields("check testdata/ordinary/"+test.args)...)
@@ -130,6 +133,8 @@ func TestShapesOfHomeMadeHarnesses(t *testing.T) {
 		transfer  = `{"process":0,"type":"invoke","f":"transfer","from":"a","to":"b","amount":3};{"process":0,"type":"ok","f":"transfer"};`
 		snapshots = "start_ms=0 end_ms=1 op=snapshot a=5 b=5;start_ms=2 end_ms=3 op=transfer from=a to=b amount=3;start_ms=4 end_ms=5 op=snapshot a=%d b=%d;"
 		oneTime   = "ts_ms,client,op,value;100,1,put,1;200,1,put,2;"
+		cents     = "op,from,to,amount,result,start_ms,end_ms;audit,,,,a=1000.00 b=0.00,0,1;transfer,a,b,3.50,,2,3;"
+		versioned = "op,value,expected_version,version,start_ms,end_ms;put,a,0,1,0,1;put,b,1,2,2,3;"
 		untimed   = "client,op,value;1,put,1;1,put,2;"
 		counter   = "op,amount,result,start_ms,end_ms;set,5,OK,0,1;incrby,2,7,2,3;"
 	)
@@ -170,19 +175,25 @@ func TestShapesOfHomeMadeHarnesses(t *testing.T) {
 		{held(0, 1, 41) + held(1, 3, 42) + held(0, 5, 41), "", exitViolated, "token went back"},
 		{leased(0, 1) + leased(1, 9), "--time-unit ns", exitHolds, ""},
 		{leased(0, 1) + leased(1, 3), "--time-unit ns", exitViolated, "before the lease"},
-		{leased(0, 1) + leased(1, 3), "", exitUsage, "which unit time has"},
+		{leased(0, 1) + leased(1, 3), "", exitUsage, "--time-unit ns"},
 		{`ts_ms,msg,key,value,took_ms;1,put done,k,1,1;5,put failed,k,2,1;9,get done,k,1,1;`, "", exitHolds, "1 of unknown outcome"},
-		{`{"op":"put","value":1,"a":1772445600.1,"b":1772445600.2};{"op":"get","a":1772445600.3,"b":1772445600.4};`, "", exitViolated, ""},
+		{`{"op":"put","value":1,"a":1772445600.1,"b":1772445600.2};{"op":"get","a":1772445600.3,"b":1772445600.4};`, "", exitUsage, "--field call=a,return=b"},
 		{"ts_ms,dir,op,value;1,>,put,1;2,<,put,1;3,>,get,;4,<,get,1;", "", exitUsage, ""},
 		{collected("a", "a"), "", exitViolated, "both held"},
 		{collected("a", "b"), "", exitUndecided, "--field time=collector_time"},
-		{collected("a", "b"), "--field time=collector_time", exitViolated, "both held"},
-		{"op,counter,by,reply,start_ms,end_ms;INCRBY,a,2,2,0,1;INCRBY,b,3,3,2,3;GET,a,,2,4,5;", "", exitHolds, ""},
-		{"op,counter,by,reply,start_ms,end_ms;INCRBY,a,2,2,0,1;INCRBY,b,3,3,2,3;GET,a,,5,4,5;", "", exitViolated, ""},
+		{collected("a", "b"), "--field time=collector_time --ignore host", exitViolated, "both held"},
+		{"op,counter,by,reply,start_ms,end_ms;INCRBY,a,2,2,0,1;INCRBY,b,3,3,2,3;GET,a,,2,4,5;", "--field output=reply", exitHolds, ""},
+		{"op,counter,by,reply,start_ms,end_ms;INCRBY,a,2,2,0,1;INCRBY,b,3,3,2,3;GET,a,,5,4,5;", "--field output=reply", exitViolated, ""},
 		{fmt.Sprintf(snapshots, 2, 8), "", exitHolds, "model bank"},
 		{fmt.Sprintf(snapshots, 2, 5), "", exitViolated, "add up to 7"},
 		{`op,from,to,amount,result,start_ms,end_ms;audit,,,,a=5 b=5,0,1;transfer,a,b,3,,2,3;audit,,,,a=2 b=5,4,5;`, "", exitViolated, "add up to 7"},
-		{`op,from,to,amount,start_ms,end_ms;transfer,a,b,3.50,2,3;`, "", exitUsage, "log cents"},
+		{cents + "audit,,,,a=996.50 b=3.50,4,5;", "", exitHolds, "multiplied by 10"},
+		{cents + "audit,,,,a=996.50 b=3.25,4,5;", "", exitViolated, ""},
+		{versioned + "put,c,2,3,4,5;get,c,,3,6,7;", "", exitHolds, ""},
+		{versioned + "put,c,1,3,4,5;get,c,,3,6,7;", "", exitViolated, ""},
+		{strings.Replace(versioned, "expected_version", "guard", 1), "--field condition=guard", exitUsage, "--field expected-version=guard"},
+		{"op,value,status,start_ms,end_ms;put,1,200,0,1;delete,,404,2,3;", "", exitViolated, ""},
+		{"op,value,status,start_ms,end_ms;put,1,200,0,1;get,1,200,1,2;delete,,404,2,3;get,,404,4,5;", "--returns delete=none", exitHolds, ""},
 		// A completion that has only lost its client is no remark.
 		{enqueued + `{"type":"ok"};`, "", exitUsage, "expected a"},
 	} {

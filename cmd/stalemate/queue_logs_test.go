@@ -76,6 +76,16 @@ func simulateJobQueue(random *rand.Rand, defect int) string {
 	return log.String()
 }
 
+// flagsForOtherWords returns the flags that a user would choose for the words which are no standard ones.
+func flagsForOtherWords(text string) (flags []string) {
+	for word, function := range map[string]string{"job enqueued failed": "send", "message_sent failed": "send", "email sent": "none"} {
+		if strings.Contains(text, word) {
+			flags = append(flags, "--function", word+"="+function)
+		}
+	}
+	return flags
+}
+
 func TestLogsOfJobQueuesGetTheRightAnswer(t *testing.T) {
 	needs.Declare(t, needs.Slow)
 	t.Parallel()
@@ -87,16 +97,17 @@ func TestLogsOfJobQueuesGetTheRightAnswer(t *testing.T) {
 	for seed := range uint64(40 + scale.Count(t, 2000)) {
 		defect := int(seed % defectCount)
 		text := simulateJobQueue(rand.New(rand.NewPCG(seed, 148)), defect)
+		words := flagsForOtherWords(text)
 		for flags, codes := range wanted {
-			if out, code := stalemate(t, text, strings.Fields("check - "+flags)...); code != codes[defect] {
+			if out, code := stalemate(t, text, append(strings.Fields("check - "+flags), words...)...); code != codes[defect] {
 				t.Fatalf("seed %d, %s: expected exit code %d, found %d:\n%s%s", seed, flags, codes[defect], code, text, out)
 			}
 		}
 		// Neither a conversion nor a saved mapping changes the answer.
 		converted := filepath.Join(t.TempDir(), "history.jsonl")
 		mapping := filepath.Join(t.TempDir(), "mapping.yaml")
-		stalemate(t, text, "convert", "-", "-o", converted)
-		stalemate(t, text, "check", "-", "--save-mapping", mapping)
+		stalemate(t, text, append([]string{"convert", "-", "-o", converted}, words...)...)
+		stalemate(t, text, append([]string{"check", "-", "--save-mapping", mapping}, words...)...)
 		for _, args := range [][]string{{"check", converted}, {"check", "-", "--mapping", mapping}} {
 			if out, code := stalemate(t, text, args...); code != wanted[""][defect] {
 				t.Fatalf("seed %d, %s: exit code %d:\n%s%s", seed, args, code, text, out)

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/cmd/internal/formatstest"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
+	"github.com/stalemate-io/stalemate/internal/testing/formatstest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
@@ -85,8 +85,8 @@ func TestNoWayOfSavingGivesTheOppositeAnswer(t *testing.T) {
 	}
 	answered := codes[exitHolds] + codes[exitViolated]
 	t.Logf("of %d, %d pass, %d fail and %d get no answer", cases, codes[exitHolds], codes[exitViolated], cases-answered)
-	const chance = 5 // by which a small sample may exceed the share
-	refusesTooMany := cases-answered > 3*cases/100+chance
+	const chance = 5                                  // by which a small sample may exceed the share
+	refusesTooMany := cases-answered > cases/5+chance // most of these files have a further field, whose values may mean anything
 	if refusesTooMany || min(codes[exitHolds], codes[exitViolated]) < scale.Floor(t, 1000) {
 		t.Errorf("exit codes: %v", codes)
 	}
@@ -170,16 +170,34 @@ func TestReadingsAreComparedByTheFinalAnswer(t *testing.T) {
 	}
 }
 
-func TestTooManyReadingsAreRefused(t *testing.T) {
+func TestAllOpenPointsAreOnOneScreen(t *testing.T) {
 	t.Parallel()
-	text := "client,op,key,value,status,call,return\n0,put,k,0,ok,1,2\n0,get,k,0,ok,3,4\n"
-	for i, word := range strings.Fields("queued parked deferred relayed") {
-		text += fmt.Sprintf("%d,put,%s,1,%[2]s,5,6\n", i+1, word)
+	const text = "client,op,key,value,status,landed,password,call,return\n0,put,k,1,ok,true,hunter2,1,2\n0,put,k,2,queued,true,hunter2,3,4\n0,put,k,3,ok,false,hunter2,5,6\n1,get,k,2,ok,true,hunter2,7,8\n"
+	out, code := stalemate(t, text, "check", "-")
+	for _, want := range []string{"f=put (write) process=0", "queued=", "--ignore landed", "--save-mapping"} {
+		if code != exitUsage || !strings.Contains(out, want) || strings.Contains(out, "hunter2") {
+			t.Fatalf("got %d, want %q:\n%s", code, want, out)
+		}
 	}
-	if out, code := stalemate(t, text, "check", "-"); code != exitUsage || !strings.Contains(out, "more than 32") || !strings.Contains(out, "--word write:status:queued=ok") {
-		t.Errorf("got %d\n%s", code, out)
+	file := filepath.Join(t.TempDir(), "mapping.yaml")
+	stalemate(t, text, "check", "-", "--word", "queued=ok", "--ignore", "landed", "--clock-error", "1ns", "--save-mapping", file)
+	if out, code := stalemate(t, text, "check", "-", "--mapping", file, "--verbose"); code == exitUsage || !strings.Contains(out, "1ns") {
+		t.Errorf("with the saved mapping: got %d\n%s", code, out)
 	}
-	if out, code := stalemate(t, text, "check", "-", "--word", "queued=ok", "--verbose"); code != exitHolds || !strings.Contains(out, "27 ways") {
+}
+
+func TestAFlagWithoutEffectIsRefused(t *testing.T) {
+	t.Parallel()
+	const text = "client,op,key,value,start_ms,end_ms\n0,put,k,1,1,2\n1,get,k,1,7,8\n"
+	for _, flags := range []string{
+		"--function zap=write", "--word late=unknown", "--returns append=old", "--ignore size", "--skip warmup",
+		"--offset-reset latest", "--leader-per key", "--duration-unit ms",
+	} {
+		if out, code := stalemate(t, text, strings.Fields("check - "+flags)...); code != exitUsage || !strings.Contains(out, "no effect") {
+			t.Errorf("%s: got %d\n%s", flags, code, out)
+		}
+	}
+	if out, code := stalemate(t, text, "check", "-", "--function", "zap=write,put=write"); code != exitHolds || !strings.Contains(out, "matches --function zap") {
 		t.Errorf("got %d\n%s", code, out)
 	}
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -200,6 +201,23 @@ func TestTheRecipeForJMeter(t *testing.T) {
 		{file: "jmeter-no-content.jtl", code: exitViolated, says: "-> nil"},
 		{file: "jmeter-stale.jtl", code: exitViolated, says: "stale reads"},
 	})
+}
+
+func TestTheMappingsForNginxAndHAR(t *testing.T) {
+	t.Parallel()
+	if out, code := stalemate(t, "", "check", recipesFolder+"nginx.log", "--mapping", recipesFolder+"nginx.yaml"); code != exitViolated {
+		t.Errorf("expected the stale read in nginx.log, found exit code %d:\n%s", code, out)
+	}
+	const entry = `{"startedDateTime":"2026-03-04T10:00:0%d.100Z","time":30,"request":{"method":"PUT","url":"/a","headers":[{"name":"If-Match","value":"v0"}]},` +
+		`"response":{"status":%d,"headers":[{"name":"ETag","value":"v%[1]d"}]}}`
+	const read = `{"startedDateTime":"2026-03-04T10:00:02.000Z","time":30,"request":{"method":"GET","url":"/a","headers":[]},` +
+		`"response":{"status":200,"headers":[{"name":"ETag","value":"v1"}]}}`
+	for status, want := range map[int]int{412: exitHolds, 200: exitViolated} {
+		text := `{"log":{"version":"1.2","entries":[` + fmt.Sprintf(entry, 1, 200) + "," + read + "," + fmt.Sprintf(entry, 2, status) + "]}}"
+		if out, code := stalemate(t, text, "check", "-", "--mapping", recipesFolder+"har.yaml", "--initial", `"v0"`); code != want {
+			t.Errorf("expected exit code %d, found %d:\n%s\n%s", want, code, text, out)
+		}
+	}
 }
 
 // JMeter saves a row for each Transaction Controller, hop of a redirect and embedded resource. Those rows repeat the

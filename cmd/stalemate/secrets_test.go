@@ -345,7 +345,7 @@ func TestNoSecretOfALogIsQuoted(t *testing.T) {
 `, exitViolated, "password=***"},
 		"a question about JSON": {`{"client":1,"op":"write","value":1,"status":"hmm","password":"SECRET","login":{"as":"SECRET"},"start_ms":0,"end_ms":10}
 {"client":2,"op":"read","value":1,"status":"ok","password":"SECRET","start_ms":40,"end_ms":50}
-`, exitUsage, `status="hmm" password=…`},
+`, exitUsage, "(not used: password, login.as)"},
 		"broken JSON": {`{"process":0,"type":"invoke","f":"read"}
 {"process":0,"password":SECRET,"type":"ok"}
 {"process":1,"type":"invoke","f":"read"}
@@ -358,8 +358,8 @@ func TestNoSecretOfALogIsQuoted(t *testing.T) {
 {:process 0, :password @SECRET, :type :ok}
 {:process 1, :type :invoke, :f :read}
 `, exitUsage, "log:2:24: expected a value"},
-		"a question about a table": {"client,op,value,status,pw,start_ms,end_ms\n1,write,1,hmm,SECRET,0,10\n2,read,1,ok,SECRET,40,50\n", exitUsage, "pw=…"},
-		"a question about logfmt":  {"client=1 op=write value=1 status=hmm pw=SECRET start_ms=0 end_ms=10\nclient=2 op=read value=1 status=ok pw=SECRET start_ms=40 end_ms=50\n", exitUsage, "pw=…"},
+		"a question about a table": {"client,op,value,status,pw,start_ms,end_ms\n1,write,1,hmm,SECRET,0,10\n2,read,1,ok,SECRET,40,50\n", exitUsage, "(not used: pw)"},
+		"a question about logfmt":  {"client=1 op=write value=1 status=hmm pw=SECRET start_ms=0 end_ms=10\nclient=2 op=read value=1 status=ok pw=SECRET start_ms=40 end_ms=50\n", exitUsage, "(not used: pw)"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -29,183 +29,80 @@ func timedLines(sentences ...string) (text string) {
 }
 
 var (
-	quotedWord   = regexp.MustCompile(`(?:'[^']*'|\\'|[^\s'])+`)
-	adviceToRead = regexp.MustCompile(`(?:run:\n  stalemate check \S+|and add:\n ) (.*)`)
+	suggestedPattern = regexp.MustCompile(`--pattern '([^']*)'`)
+	unnamedPart      = regexp.MustCompile(`NAME`)
 )
 
-// suggestedFlags returns the flags that a refusal shows for reading its lines, as a shell would split them.
-func suggestedFlags(t *testing.T, refusal string) (flags []string) {
+// namedPatterns returns the flags for the patterns that a refusal suggests, as a user would complete them. names has
+// the names of all variable parts, in their order.
+func namedPatterns(t *testing.T, refusal, names string) (flags []string) {
 	t.Helper()
-	found := adviceToRead.FindStringSubmatch(refusal)
-	if found == nil {
-		t.Fatalf("expected patterns, found:\n%s", refusal)
-	}
-	for _, word := range quotedWord.FindAllString(found[1], -1) {
-		flags = append(flags, strings.NewReplacer(`'\''`, "'", "'", "").Replace(word))
+	remaining := strings.Fields(names)
+	for _, found := range suggestedPattern.FindAllStringSubmatch(refusal, -1) {
+		flags = append(flags, "--pattern", unnamedPart.ReplaceAllStringFunc(found[1], func(string) (name string) {
+			if len(remaining) == 0 {
+				t.Fatalf("expected only the parts %s, found:\n%s", names, refusal)
+			}
+			name, remaining = remaining[0], remaining[1:]
+			return name
+		}))
 	}
 	return flags
 }
 
-// expectAnswerWithSuggestedPatterns checks a text with the command that its refusal shows.
-func expectAnswerWithSuggestedPatterns(t *testing.T, text string, want int) {
-	t.Helper()
-	refusal, _ := stalemate(t, text, "check", "-")
-	flags := suggestedFlags(t, refusal)
-	if out, code := stalemate(t, text, append([]string{"check", "-"}, flags...)...); code != want || strings.Contains(refusal, "hunter") {
-		t.Errorf("expected exit code %d and no password, found %d:\n%s%s%s", want, code, text, refusal, out)
-	}
-}
-
-func TestSuggestedPatternsReadRequests(t *testing.T) {
+func TestSuggestedPatternsReadALogOnceTheirPartsAreNamed(t *testing.T) {
 	t.Parallel()
-	for _, style := range []struct{ write, read, readOfNothing, timeout string }{
-		{"[c1] PUT k # ok in 3ms", "[c2] GET k -> # in 3ms", "[c2] GET k -> nil in 3ms", "[c1] PUT k # timed out after 3ms"},
-		{"client 1 wrote # to x (took 3 ms)", "client 2 read # from x (took 3 ms)", "client 2 read None from x (took 3 ms)", "client 1 failed to write # to x: i/o timeout (took 3 ms)"},
-		{"worker-1: set x=# (3ms)", "worker-2: get x=# (3ms)", "worker-2: get x not found (3ms)", "worker-1: set x=# failed: connection reset (3ms)"},
-		{`PUT /kv/x 200 "v#" 3ms`, `GET /kv/x 200 "v#" 3ms`, `GET /kv/x 404 "" 3ms`, `PUT /kv/x 504 "v#" 3ms`},
-		{"Wrote key x with value # on db1 in 3 ms", "Read key x from db2, got # in 3 ms", "Read key x from db2, got null in 3 ms", "Timeout writing key x with value # after 3 ms"},
-		{"client A wrote # to x in 3ms", "client B read x and got # in 3ms", "client B read x and got nil in 3ms", "client A tried to write # to x but timed out after 3ms"},
-		{"writer-1: set x to # (3ms)", "auditor: read # from x (3ms)", "auditor: read nil from x (3ms)", "writer-1: set x to # timed out (3ms)"},
-		{"put(x, #) => OK [3ms]", "get(x) => # [3ms]", "get(x) => None [3ms]", "put(x, #) => TimeoutError [3ms]"},
-		{"wrote # to x took=3ms", "read # from x took=3ms", "read nil from x took=3ms", "write # to x timed out took=3ms"},
-		{"write key=x value=# in 0.003s with password hunter", "read key=x returned # in 0.003s", "read key=x returned nothing in 0.003s", "write key=x value=# failed in 0.003s"},
-		{"smoke: Set x to # (took 3 ms)", "smoke: Got # for x (took 3 ms)", "smoke: Got None for x (took 3 ms)", "smoke: Timed out setting x to # after 3 ms"},
-		{`{"msg":"SET x to #, took 3ms"}`, `{"msg":"GET x returned #, took 3ms"}`, `{"msg":"GET x returned (nil), took 3ms"}`, `{"msg":"SET x to # failed, took 3ms"}`},
-		{`msg="put x = #" took=3ms secret=hunter`, `msg="get x = #" took=3ms`, `msg="get x = <nil>" took=3ms`, `msg="put x = #" took=3ms err="deadline exceeded"`},
+	for _, c := range []struct {
+		healthy, broken []string
+		names           string
+	}{
+		{
+			healthy: []string{"PUT k1 1 in 3ms", "PUT k1 2 in 3ms", "GET k1 -> 2 in 3ms"},
+			broken:  []string{"PUT k1 1 in 3ms", "PUT k1 2 in 3ms", "GET k1 -> 1 in 3ms"},
+			names:   "key value duration key value duration",
+		},
+		{
+			healthy: []string{"set x1 to 1 (took=3ms)", "get x1 returned 1 (took=3ms)", "get x2 returned nil (took=3ms)"},
+			broken:  []string{"set x1 to 1 (took=3ms)", "get x1 returned 1 (took=3ms)", "get x1 returned nil (took=3ms)"},
+			names:   "key value key value",
+		},
+		{
+			healthy: []string{`{"msg":"put(x1, 1) [3ms]"}`, `{"msg":"get(x1) => 1 [3ms]"}`},
+			broken:  []string{`{"msg":"put(x1, 1) [3ms]"}`, `{"msg":"get(x1) => 7 [3ms]"}`},
+			names:   "key value duration key value duration",
+		},
+		{
+			healthy: []string{"app-1 acquired the lock", "app-1 released the lock", "app-2 acquired the lock", "app-2 released the lock"},
+			broken:  []string{"app-1 acquired the lock", "app-2 acquired the lock", "app-1 released the lock", "app-2 released the lock"},
+			names:   "instance instance",
+		},
+		{
+			healthy: []string{"enqueued job 1", "enqueued job 2", "worker-1 finished job 1", "worker-1 finished job 2"},
+			broken:  []string{"enqueued job 1", "enqueued job 2", "worker-1 finished job 1", "worker-1 finished job 2", "worker-2 finished job 2"},
+			names:   "value client value",
+		},
 	} {
-		with := func(sentence, value string) string { return strings.ReplaceAll(sentence, "#", value) }
-		for last, want := range map[string]int{with(style.read, "3"): exitHolds, with(style.read, "1"): exitViolated, style.readOfNothing: exitViolated} {
-			text := timedLines(with(style.write, "1"), with(style.read, "1"), with(style.write, "2"), with(style.timeout, "3"), with(style.read, "3"), last)
-			expectAnswerWithSuggestedPatterns(t, text, want)
+		for want, lines := range map[int][]string{exitHolds: c.healthy, exitViolated: c.broken} {
+			text := timedLines(lines...)
+			refusal, _ := stalemate(t, text, "check", "-")
+			args := append([]string{"check", "-"}, namedPatterns(t, refusal, c.names)...)
+			if out, code := stalemate(t, text, args...); code != want {
+				t.Errorf("expected exit code %d, found %d:\n%s%s%s", want, code, text, refusal, out)
+			}
 		}
-	}
-}
-
-func TestSuggestedPatternsReadTwoTimesAndAmounts(t *testing.T) {
-	t.Parallel()
-	expectAnswerWithSuggestedPatterns(t, "10:00:00.101 10:00:00.105 PUT k 1\n10:00:00.201 10:00:00.205 PUT k 2\n10:00:00.301 10:00:00.305 GET k 1\n", exitViolated)
-	expectAnswerWithSuggestedPatterns(t, timedLines("PUT k 1, started at 2026-03-02 10:00:00.051", "GET k -> 1, started at 2026-03-02 10:00:01.051"), exitHolds)
-	expectAnswerWithSuggestedPatterns(t, timedLines("INCR hits by 5 -> 5 (2ms)", "INCR hits by 2 -> 7 (2ms)", "GET hits -> 7 (2ms)"), exitHolds)
-}
-
-func TestSuggestedPatternsLeaveOutWhatOnlyAnnouncesARequest(t *testing.T) {
-	t.Parallel()
-	for last, want := range map[string]int{"blue": exitHolds, "red": exitViolated} {
-		text := timedLines("Setting color to red", "Set color to red (took 3 ms)", "Setting color to blue", "Set color to blue (took 3 ms)",
-			"Reading color from db2", "Got "+last+" for color (took 3 ms)", "Done. 3 operations")
-		expectAnswerWithSuggestedPatterns(t, text, want)
-	}
-}
-
-func TestSuggestedPatternsReadTransfers(t *testing.T) {
-	t.Parallel()
-	for last, want := range map[string]int{"80": exitHolds, "50": exitViolated} {
-		text := timedLines("SNAPSHOT alice=100 bob=100", "TRANSFER alice -> bob 30 COMMITTED", "TRANSFER bob -> alice 50 COMMITTED",
-			"TRANSFER bob -> alice 20 ABORTED", "SNAPSHOT alice=120 bob="+last)
-		expectAnswerWithSuggestedPatterns(t, text, want)
-		text = timedLines("SEED balances={alice=100, bob=100}", "Transfer[from=bob, to=alice, amount=20] -> COMMITTED", "AUDIT balances={alice=120, bob="+last+"}")
-		expectAnswerWithSuggestedPatterns(t, text, want)
-	}
-}
-
-func TestSuggestedPatternsLeaveOutStackTracesAndSummaries(t *testing.T) {
-	t.Parallel()
-	const trace = "java.net.SocketTimeoutException: Read timed out\n\tat com.example.Store.put(Store.java:88)\n"
-	for last, want := range map[string]int{"2": exitHolds, "3": exitViolated} {
-		text := timedLines("PUT k 1 in 2ms", "PUT k 2 timed out after 2ms", "GET k -> "+last+" in 2ms", "Finished: ok=2, failed=1")
-		expectAnswerWithSuggestedPatterns(t, strings.Replace(text, "after 2ms\n", "after 2ms\n"+trace, 1), want)
-	}
-}
-
-func TestAnElectionInSentencesNeedsTimes(t *testing.T) {
-	t.Parallel()
-	out, code := stalemate(t, "n1 became leader in term 1\nno leader was elected in term 2\nn2 became leader in term 3\n", "check", "-")
-	if code != exitUsage || !strings.Contains(out, "cannot be checked without times") || strings.Contains(out, "(?P<event>elected)") {
-		t.Errorf("exit code %d:\n%s", code, out)
-	}
-}
-
-func TestSuggestedPatternsReadTimesSinceTheStart(t *testing.T) {
-	t.Parallel()
-	const text = "[00:58.100] node-a became leader\n[%s] node-a stepping down\n[01:00.100] node-b became leader\n[01:02.100] node-b stepping down\n"
-	expectAnswerWithSuggestedPatterns(t, fmt.Sprintf(text, "00:59.900"), exitHolds)
-	expectAnswerWithSuggestedPatterns(t, fmt.Sprintf(text, "01:01.900"), exitViolated)
-}
-
-func TestSuggestedPatternsReadALeaseInWords(t *testing.T) {
-	t.Parallel()
-	for lease, want := range map[string]int{"1 second": exitHolds, "15 seconds": exitViolated} {
-		text := timedLines("app-1 acquired lock on orders for "+lease, "app-2 waiting for lock on orders", "app-2 waiting for lock on orders",
-			"app-2 acquired lock on orders for "+lease, "app-2 released lock on orders")
-		expectAnswerWithSuggestedPatterns(t, text, want)
-	}
-}
-
-func TestSuggestedPatternsReadLocks(t *testing.T) {
-	t.Parallel()
-	for _, style := range []struct{ takes, waits, releases string }{
-		{"@ acquired lock on orders", "@ waiting for lock on orders", "@ released lock on orders"},
-		{"[@] I am now the leader", "[@] new leader is app-1", "[@] I am no longer the leader"},
-		{"@: Lock 'orders' acquired", "@: Failed to acquire lock 'orders'", "@: Lock 'orders' released"},
-		{"lock orders granted to @", "lock orders is held, @ must wait", "lock orders released by @"},
-		{"@ won the election", "@ granted vote to app-1", "@ lost contact with quorum, stepping down"},
-		{"@ is now leader", "@ lost heartbeat from leader", "@ stepped down"},
-		{"[@] became leader", "[@] starting election", "[@] lost leadership, stepping down"},
-	} {
-		first := strings.NewReplacer("@", "app-1").Replace
-		second := strings.NewReplacer("@", "app-2").Replace
-		expectAnswerWithSuggestedPatterns(t, timedLines(first(style.takes), second(style.waits), first(style.releases), second(style.takes), second(style.releases)), exitHolds)
-		expectAnswerWithSuggestedPatterns(t, timedLines(first(style.takes), second(style.waits), second(style.takes), first(style.releases), second(style.releases)), exitViolated)
-	}
-	for name, want := range map[string]int{"4-lock-ok.log": exitHolds, "4-lock-bad.log": exitViolated} {
-		text, err := os.ReadFile(sentencesFolder + name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		expectAnswerWithSuggestedPatterns(t, string(text), want)
-	}
-}
-
-func TestSuggestedPatternsReadJobsAndMessages(t *testing.T) {
-	t.Parallel()
-	for _, style := range []struct{ sent, received string }{
-		{"enqueued job %d", "worker-1 finished job %d in 20ms"},
-		{"[producer] sent message m-%d to orders partition 0 offset %[1]d", "[consumer-1] received message m-%d from orders partition 0 offset %[1]d"},
-		{"Published order #%d", "Consumer 1 processed order #%d"},
-		{"job-%d queued", "job-%d done"},
-	} {
-		lines := []string{"worker-1 started", fmt.Sprintf(style.sent, 1), fmt.Sprintf(style.sent, 2), fmt.Sprintf(style.received, 1), fmt.Sprintf(style.received, 2)}
-		expectAnswerWithSuggestedPatterns(t, timedLines(lines...), exitHolds)
-		expectAnswerWithSuggestedPatterns(t, timedLines(append(lines, fmt.Sprintf(style.received, 2))...), exitViolated)
 	}
 }
 
 func TestALineThatThePatternsMissIsRefusedIfItMayMatter(t *testing.T) {
 	t.Parallel()
 	args := []string{"check", "-", "--pattern", putPattern, "--pattern", getPattern}
-	for _, test := range []struct {
-		line, lastRead string
-		want           int // with the suggested pattern
-	}{
-		{"GET k -> nil in 2ms", "1", exitViolated},
-		{"write of 2 to k timed out after 900ms (password=hunter)", "2", exitHolds},
-	} {
-		text := timedLines("PUT k 1 in 2ms", test.line, "GET k -> "+test.lastRead+" in 2ms")
-		refusal, code := stalemate(t, text, args...)
-		if code != exitUsage || !strings.Contains(refusal, ":2: ") || strings.Contains(refusal, "hunter") {
-			t.Fatalf("exit code %d:\n%s%s", code, text, refusal)
-		}
-		if out, code := stalemate(t, text, append(args, suggestedFlags(t, refusal)...)...); code != test.want {
-			t.Errorf("expected exit code %d, found %d:\n%s%s%s", test.want, code, text, refusal, out)
-		}
-	}
 	for line, want := range map[string]int{
-		"request 7 failed: i/o timeout": exitUsage, "k has vanished": exitUsage, "MISMATCH": exitUsage,
-		"starting 3 workers": exitHolds, "connected to db1": exitHolds, "connection lost, reconnecting": exitHolds, "summary: 1 put, 1 get": exitHolds,
+		"GET k -> nil in 2ms": exitUsage, "write of 2 to k timed out after 900ms (password=hunter)": exitUsage, "k has vanished": exitUsage,
+		"starting 3 workers": exitHolds, "connected to db1": exitHolds, "summary: 1 put, 1 get": exitHolds,
 	} {
 		text := timedLines("PUT k 1 in 2ms", line, "GET k -> 1 in 2ms")
-		if out, code := stalemate(t, text, args...); code != want {
-			t.Errorf("expected exit code %d, found %d:\n%s%s", want, code, text, out)
+		if out, code := stalemate(t, text, args...); code != want || strings.Contains(out, "hunter") {
+			t.Errorf("expected exit code %d and no password, found %d:\n%s%s", want, code, text, out)
 		}
 		if out, code := stalemate(t, text, append(args, "--pattern", regexp.QuoteMeta(line))...); code != exitHolds {
 			t.Errorf("with a pattern that leaves it out, exit code %d:\n%s%s", code, text, out)
@@ -247,7 +144,8 @@ func TestPatternsWorkWithEveryWayToRead(t *testing.T) {
 		{append([]string{"check", "-", "--save-mapping", saved}, patterns...), exitHolds, ""},
 		{[]string{"check", "-", "--mapping", saved}, exitViolated, ""},
 		{[]string{"check", "-", "--pattern", "(?P<op>GET"}, exitUsage, "missing closing )"},
-		{[]string{"check", "-", "--pattern", "PUT|GET"}, exitUsage, "no line matches a --pattern with named groups"},
+		{[]string{"check", "-", "--pattern", "PUT|GET"}, exitUsage, "--pattern"},
+		{[]string{"check", "-", "--pattern", `PUT (?P<NAME>\S+)`}, exitUsage, "replace each NAME"},
 	} {
 		if out, code := stalemate(t, text, step.args...); code != step.code || !strings.Contains(out, step.says) {
 			t.Errorf("%q: expected exit code %d and %q, found %d:\n%s", step.args, step.code, step.says, code, out)

@@ -15,7 +15,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/experiment"
-	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/systems/own"
@@ -66,7 +66,7 @@ func setsOfNames() [][]string {
 	for _, f := range nemesis.Catalog(nemesis.Settings{}) {
 		faults = append(faults, f.Name())
 	}
-	sets := [][]string{faults, plainly(verdicts.Levels()), plainly(verdicts.Kinds()), printed(checker.Models()), mapping.AllRoles(), own.Keys()}
+	sets := [][]string{faults, plainly(verdicts.Levels()), plainly(verdicts.Kinds()), printed(checker.Models()), vocab.RoleNames(), own.Keys()}
 	for _, s := range experiment.Systems() {
 		for _, w := range s.Describe().Workloads {
 			var paths []string

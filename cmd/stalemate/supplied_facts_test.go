@@ -170,7 +170,7 @@ func TestAFactUnderARandomNameNeverGivesTheOppositeVerdict(t *testing.T) {
 				text := strings.Join(l.lines, "\n") + "\n"
 				right := map[bool]int{false: exitHolds, true: exitViolated}[isWrong]
 				out, code := stalemate(t, text, strings.Fields("check - "+fact.flags)...)
-				hasFlag := strings.Contains(out, "="+l.field()) || strings.Contains(out, ":"+l.field()+":") || strings.Contains(out, "(candidates: "+l.field()+")")
+				hasFlag := strings.Contains(out, "="+l.field()) || strings.Contains(out, l.field()+":") || strings.Contains(out, "(candidates: "+l.field()+")")
 				asks := hasFlag && (code == exitUsage || code == exitUndecided)
 				if code != right && !asks {
 					t.Fatalf("seed %d: expected exit code %d or a question, found %d:\n%s%s", seed, right, code, text, out)

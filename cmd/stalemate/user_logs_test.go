@@ -29,15 +29,17 @@ func TestUserLogsGetTheRightAnswerOrAQuestion(t *testing.T) {
 		code         int
 		says         string
 	}{
-		{"read-marked-mismatch.jsonl", "", exitViolated, "get k -> 1"},
+		{"read-marked-mismatch.jsonl", "--word read:status:mismatch=ok", exitViolated, "get k -> 1"},
 		{"polls-no-leader.csv", "--max-staleness 10s", exitViolated, "54000 ms"},
 		{"release-failed.csv", "", exitViolated, "a gave up the lock (line 5)"},
-		{"crash-then-failed-attempt.csv", "", exitUndecided, "had died"},
+		{"crash-then-failed-attempt.csv", "--function acquire_failed=none", exitUndecided, "had died"},
+		{"renews-after-takeover.csv", "", exitViolated, "a worked without the lock"},
+		{"jmeter-slow-write.jtl", "--mapping ../../examples/logs/jmeter.yaml", exitHolds, ""},
 		{"blames-the-successor.jsonl", "--require none --fail-on stale-leader", exitUndecided, ""},
 		{"retry-in-another-partition.csv", "--require at-least-once", exitHolds, ""},
 		{"workers-on-two-hosts.csv", "--strict-input", exitUsage, "the field host"},
 		{"two-jobs-overlap.csv", "--strict-input", exitUsage, "the field job"},
-		{"same-term.jsonl", "", exitUsage, "--field epoch=term"},
+		{"same-term.jsonl", "", exitViolated, "the term 2 was given out twice"},
 		{"raft-events.jsonl", "", exitUndecided, "the lead never moved"},
 		{"per-instance/app-a.jsonl per-instance/app-b.jsonl", "--merge --verbose", exitViolated, "each file names the instance"},
 
@@ -48,11 +50,11 @@ func TestUserLogsGetTheRightAnswerOrAQuestion(t *testing.T) {
 		{"no-partition/sent.csv no-partition/received.csv", "--merge", exitHolds, ""},
 		{"float-offsets.jsonl", "", exitHolds, ""},
 
-		{"logfmt-stale.log", "", exitViolated, "no requests: 1, first in line 1"},
-		{"start-line.jsonl", "", exitViolated, "no requests: 1, first in line 1"},
+		{"logfmt-stale.log", "", exitViolated, "no requests: 1"},
+		{"start-line.jsonl", "", exitViolated, "no requests: 1"},
 		{"client-names.csv", "", exitViolated, "15 3.200000 3.212000 Thread-1 db-b put cart:42 6"},
 
-		{"unknown-times.jsonl", "", exitUsage, "--field call=NAME,return=NAME,value=NAME"},
+		{"unknown-times.jsonl", "", exitUsage, "--field call=invoke_mono_ns,return=reply_mono_ns"},
 		{"metadata-shell.txt", "", exitFailed, "kafka-metadata-shell is not read"},
 	} {
 		if out, code := checkUserLog(t, test.files, test.flags); code != test.code || !strings.Contains(out, test.says) || strings.Contains(out, "=call") {
@@ -68,15 +70,13 @@ func TestAQuestionAboutAUserLogOffersTheFlagThatIsRight(t *testing.T) {
 		code       int
 	}{
 		{"verify-ok-false.csv", "--word read:ok:false=ok", exitViolated},
-		{"renews-after-takeover.csv", "--function renewed=works", exitViolated},
 		{"workers-on-two-hosts.csv", "--field node=worker|host", exitViolated},
 		{"lock-for-each-job.csv", "--field key=job", exitHolds},
 		{"roles-of-two-shards.csv", "--field key=shard", exitHolds},
-		{"acquire-result-held.csv", "--word result:held=fail", exitHolds},
+		{"acquire-result-held.csv", "--word acquire:result:held=fail", exitHolds},
 		{"two-jobs-overlap.csv", "--field key=job", exitViolated},
 		{"two-jobs-healthy.csv", "--field key=job", exitHolds},
 		{"two-shards.csv", "--field key=shard", exitHolds},
-		{"jmeter-slow-write.jtl", "--field call=timeStamp --duration-unit ms", exitHolds},
 	} {
 		if out, code := checkUserLog(t, test.file, ""); code != exitUsage || !strings.Contains(strings.ReplaceAll(out, "'", ""), test.flag) {
 			t.Errorf("%s: expected a question with %s, found exit code %d:\n%s", test.file, test.flag, code, out)

@@ -26,7 +26,7 @@
 //	values      value*.go, version.go, elements.go, quote.go, intern.go, names.go, pairs.go; datum.go and
 //	            arena.go pack them
 //	history     event.go, operation.go, history.go, transaction*.go, messages.go, offsets.go, labels.go,
-//	            notes.go, time_order.go, origin.go, consumer_groups.go
+//	            notes.go, time_order.go, origin.go, consumer_groups.go, group_logs.go
 //	faults      fault*.go
 //	leaders     term.go, role_*.go, repeated_claims.go, election.go, locks.go, shards.go
 //	cluster     what further events say: members.go, cluster_names.go, guarantees.go, leader_only.go,
@@ -49,7 +49,8 @@
 //     transaction.
 //   - Readers of all formats feed one Builder, which pairs events as they arrive and rejects
 //     malformed input with its line number. A line of JSONL goes to parse_canonical.go,
-//     parse_usual.go and parse_json.go, until one takes it. Tests compare the first two with
+//     parse_usual.go and parse_json.go, until one takes it. object_parser.go parses one line
+//     of JSON. Tests compare the first two with
 //     the last.
 //   - A Recorder writes each event with one system call before the client continues, so a
 //     killed run loses at most its last line. A closing line marks the file as complete.

@@ -20,10 +20,11 @@ type InputError struct {
 
 // The codes of an InputError.
 const (
-	CodeNotKeyed Code = "not-keyed" // a value is not [key value]
-	CodeJoined   Code = "joined"    // the text seems to consist of several histories
-	CodeTimeUnit Code = "time-unit" // a time is not in nanoseconds
-	CodeDoubtful Code = "doubtful"  // the answer depends on how the history is read
+	CodeNotKeyed    Code = "not-keyed"    // a value is not [key value]
+	CodeJoined      Code = "joined"       // the text seems to consist of several histories
+	CodeTimeUnit    Code = "time-unit"    // a time is not in nanoseconds
+	CodeMissingPart Code = "missing-part" // a line lacks a key or a time that the others have
+	CodeDoubtful    Code = "doubtful"     // the answer depends on how the history is read
 )
 
 const afterClosing = "expected nothing after the closing line, found more"

@@ -1,5 +1,11 @@
 package histories
 
+import (
+	"bytes"
+	"slices"
+	"strings"
+)
+
 // event reads an object's fields into e; pos is at the opening brace.
 func (p *jsonParser) event(e *Event) error {
 	start := p.pos
@@ -45,25 +51,50 @@ func readJSON(w *window, s *stream) (ending, error) {
 	})
 }
 
-// skipTo skips the fields of an object up to an array of records, or to the object's end.
-func (p *jsonParser) skipTo(o ScanOptions, first bool) (found bool, err error) {
-	for ; ; first = false {
+// skipTo skips the fields of an object up to an array of records, or to the object's end. It begins and ends within
+// some nested objects, whose names are given as prefixes such as "log.".
+func (p *jsonParser) skipTo(o ScanOptions, first bool, prefixes []string) (found bool, _ []string, err error) {
+	for {
 		name, more, err := p.field(first)
-		if err != nil || !more {
-			return false, err
+		first = false
+		if err != nil || (!more && len(prefixes) == 0) {
+			return false, nil, err
 		}
-		member := Field{Name: string(name)}
-		if c, _ := p.skip(); c == '[' && (member.Name == o.List || (o.IsList != nil && o.IsList(member.Name))) {
+		if !more {
+			prefixes = slices.Clip(prefixes[:len(prefixes)-1])
+			continue
+		}
+		member := Field{Name: strings.Join(prefixes, "") + string(name)}
+		c, _ := p.skip()
+		if c == '[' && (member.Name == o.List || (o.IsList != nil && o.IsList(member.Name))) {
 			p.pos++
-			return true, nil
+			return true, prefixes, nil
+		}
+		if c == '{' && strings.HasPrefix(o.List, member.Name+".") {
+			prefixes = append(slices.Clip(prefixes), string(name)+".")
+			first = true
+			continue
 		}
 		if member.Value, err = p.value(); err != nil {
-			return false, err
+			return false, nil, err
 		}
 		if o.Member != nil {
 			o.Member(member)
 		}
 	}
+}
+
+// offerLine passes the next line to o.Text, and consumes it if that takes it. It may only read more of the line instead.
+func offerLine(w *window, o ScanOptions) (hasProgressed bool, err error) {
+	text, _, isWhole := bytes.Cut(w.buf[w.pos:], []byte{'\n'})
+	if !isWhole && !w.eof {
+		return true, w.more()
+	}
+	isTaken, err := o.Text(w.line, text)
+	if isTaken {
+		w.pass(w.pos + len(text))
+	}
+	return isTaken, err
 }
 
 // readObjects is readJSON with a function that reads each object. If o.List is set, an object with an
@@ -81,6 +112,7 @@ func readObjects(w *window, o ScanOptions, read func(p *jsonParser, line int) er
 	)
 	state, events := before, 0
 	var closing *Closing
+	var prefixesOfList []string
 	wrapped := false // the array is in an object, which has not ended
 	for {
 		p.buf, p.pos, p.final, p.depth = w.buf, w.pos, w.eof, 0
@@ -102,6 +134,16 @@ func readObjects(w *window, o ScanOptions, read func(p *jsonParser, line int) er
 			end.whole = state == closed && len(end.notes) == 0
 			return end, nil
 		}
+		if o.Text != nil && c != '{' {
+			w.pass(p.pos)
+			hasProgressed, err := offerLine(w, o)
+			if err != nil {
+				return end, err
+			}
+			if hasProgressed {
+				continue
+			}
+		}
 		next := state
 		switch {
 		case state == before && c == '[':
@@ -117,9 +159,11 @@ func readObjects(w *window, o ScanOptions, read func(p *jsonParser, line int) er
 			continue
 		}
 		var err error
-		if state == closed && wrapped || o.List != "" && c == '{' && !wrapped {
+		if (state == closed && wrapped) || (o.List != "" && c == '{' && !wrapped) {
 			start, found := p.pos, false
-			if found, err = p.skipTo(o, !wrapped); err == nil && (found || wrapped) {
+			var prefixes []string
+			if found, prefixes, err = p.skipTo(o, !wrapped, prefixesOfList); err == nil && (found || wrapped) {
+				prefixesOfList = prefixes
 				if wrapped = found; found {
 					state = opened
 				}

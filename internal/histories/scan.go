@@ -16,7 +16,7 @@ import (
 type ScanOptions struct {
 	ReadOptions
 	// List names the field that holds the array of records, if the file is one JSON object that
-	// wraps them, as in {"events": [...]}.
+	// wraps them, as in {"events": [...]}. A field of a nested object is named like log.entries.
 	List string
 	// The function IsList reports whether a further array in the wrapping object holds records too.
 	// The function Member receives each field of that object that holds no records, possibly more
@@ -28,6 +28,9 @@ type ScanOptions struct {
 	// with the value 1. Flattening is not guaranteed, so the caller must still expect whole
 	// objects. Opens may be nil.
 	Opens func(name string) bool
+	// The function Text is offered each line of JSONL that does not begin with an object. A line that it does not take
+	// is an error. Text may be nil.
+	Text func(line int, text []byte) (isTaken bool, err error)
 }
 
 // ScanRecords calls take with the fields of each record in r, whatever their names and values. A

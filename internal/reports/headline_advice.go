@@ -124,6 +124,22 @@ func isAboutLoss(f *finding.Finding) bool {
 	return f.Kind == finding.Loss || (f.Incident != nil && f.Incident.Kind == verdicts.EpisodeRolledBack)
 }
 
+// showsReusedOffset reports whether some offset had two messages, which no consumer can cause.
+func (j *Judged) showsReusedOffset() bool {
+	v := j.Verdict
+	return v.AnomalyCounts[verdicts.KindOffsetReused]+v.AnomalyCounts[verdicts.KindInconsistentOffsets] > 0
+}
+
+// fixForSkippedMessage is for a message that consumers read past, while nothing shows that the log dropped it.
+func fixForSkippedMessage(story *divergence.Story) string {
+	const fix = "commit an offset only after its message was handled."
+	isOfOtherGroup := func(fact divergence.Fact) bool { return fact.Role == divergence.PeerRead }
+	if story != nil && slices.ContainsFunc(story.Facts, isOfOtherGroup) {
+		return "The log has the message, so let the group's consumers " + fix
+	}
+	return "The history does not show whether a consumer skipped it or the log dropped it. Read that offset again. If the message is there, " + fix
+}
+
 // fixFor says how to prevent a finding, or else where to look for its cause.
 func (j *Judged) fixFor(f *finding.Finding) string {
 	v := j.Verdict
@@ -134,6 +150,8 @@ func (j *Judged) fixFor(f *finding.Finding) string {
 		return asSentence(j.systemsAdvice(f))
 	case isAboutLoss(f) && v.Model == checker.MessageQueue.String():
 		return "Store a message before acknowledging it, and delete it only after a consumer has confirmed it."
+	case isAboutLoss(f) && v.Model == checker.Log.String() && !j.showsReusedOffset():
+		return fixForSkippedMessage(story)
 	case isAboutLoss(f):
 		return "Acknowledge a write only once a majority has it on disk, and elect only a leader that has it."
 	case f.Kind == finding.StaleLeader, isAbout(f, verdicts.AboutStaleLeader, verdicts.AboutOverlap):

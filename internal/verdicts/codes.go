@@ -31,6 +31,8 @@ const (
 	CodeInternalError Code = "internal-error"
 	// CodeUncheckedWork means that the events "works" were ignored, because the history also has operations.
 	CodeUncheckedWork Code = "unchecked-work"
+	// CodeUnusableRecord means that a successful operation lacks the result that its model needs, or that a time cannot be true.
+	CodeUnusableRecord Code = "unusable-record"
 	// CodeFilesUnread means that a file that may be a history was not read, or that a run has lost a file or its end.
 	CodeFilesUnread Code = "files-unread"
 	// CodeUnsettled means that the nodes did not agree again in time, or that an election ended without a leader.
@@ -107,7 +109,7 @@ const (
 	// shows that they are. It is a doubt if the files cover the same time, or are in one folder and have different clients.
 	CodeTryMerge Code = "try-merge"
 	// CodeAssumed means that a less plausible way to read the log may give another answer. A pass stands, because a log is
-	// refused if two plausible ways disagree.
+	// refused if two plausible ways disagree. Only stored verdicts have this code.
 	CodeAssumed Code = "assumed"
 	// CodeUnrecorded means that the history lacks events that would make a condition stricter, such as faults. A pass
 	// stands, because the condition holds for all that was recorded, and a log need not have such events.

@@ -166,8 +166,10 @@ func (f ElectionFindings) Tested() ConditionResult {
 	switch {
 	case len(f.Tenures) == 0:
 		return ConditionViolated("no instance ever led, so nothing was tested", NoAssumptions)
+	case f.Changes == 0 && f.instancesTakeTurns():
+		return conditionHolds(fmt.Sprintf("the instances held %d keys one after another", f.Keys), NoAssumptions)
 	case f.Changes == 0 && f.Keys > 1:
-		return conditionHolds(fmt.Sprintf("each of %d keys stayed with one instance", f.Keys), NoAssumptions)
+		return ConditionViolated(fmt.Sprintf("each of %d keys stayed with one instance, so nothing was tested; if they stand for one lock, give them one name", f.Keys), NoAssumptions)
 	case f.Changes == 0 && f.OfLocks:
 		return ConditionViolated("the lock never went to another instance, so nothing was tested", NoAssumptions)
 	case f.Changes == 0:
@@ -248,4 +250,21 @@ func (t *Takeover) nextJobRemedy() string {
 		return longerFaultRemedy(t.NextJobMS) + orWorkMoreOften
 	}
 	return "let the fault last for over twice the time between two jobs, with --fault-for" + orWorkMoreOften
+}
+
+// instancesTakeTurns reports whether several instances led, and never two at once, whatever their keys. The history would
+// then pass as that of one lock too. A job that takes a new lock for each of its runs is like that.
+func (f ElectionFindings) instancesTakeTurns() bool {
+	changes := 0
+	end := f.Tenures[0].ToMS
+	for i, next := range f.Tenures[1:] {
+		if next.FromMS <= end {
+			return false
+		}
+		if next.Node != f.Tenures[i].Node {
+			changes++
+		}
+		end = next.ToMS
+	}
+	return changes > 0
 }

@@ -29,6 +29,8 @@ type Descriptor struct {
 	// Values tells written.Index how to relate reads to writes: as the values of a register, the
 	// elements of a set, or the sums of a counter. It is not used for registers and transactions.
 	Values written.Kind
+	// Results says what successful operations must return.
+	Results []RequiredResult
 
 	// The next fields are for objects, and all are optional.
 

@@ -34,33 +34,39 @@ var (
 	Mutex   = objectModel(model.Mutex, Descriptor{ErrIfAmbiguous: errIfTokensFall})
 	Counter = objectModel(model.Counter, Descriptor{
 		Values:            written.Counters,
+		Results:           []RequiredResult{countOfRead},
 		OnlyAdds:          true,
 		NewFinalReadCheck: checkFinalCounter,
-		withSums:          objectModel(model.CounterWithSums, Descriptor{Values: written.Counters, NewFinalReadCheck: checkFinalCounter}),
+		withSums: objectModel(model.CounterWithSums, Descriptor{
+			Values:            written.Counters,
+			Results:           []RequiredResult{countOfRead, sumOfAddition},
+			NewFinalReadCheck: checkFinalCounter,
+		}),
 	})
 	Set = objectModel(model.Set, Descriptor{
 		Values:            written.Sets,
+		Results:           []RequiredResult{elementsOfRead},
 		OnlyAdds:          true,
 		CollectsElements:  true,
 		NewFinalReadCheck: checkFinalSet,
 	})
 	Queue          = objectModel(model.Queue, Descriptor{Unordered: objectModel(model.UnorderedQueue, Descriptor{})})
 	UnorderedQueue = objectModel(model.UnorderedQueue, Descriptor{})
-	PriorityQueue  = objectModel(model.PriorityQueue, Descriptor{})
+	PriorityQueue  = objectModel(model.PriorityQueue, Descriptor{Results: []RequiredResult{priorityOfDequeue}})
 	Stack          = objectModel(model.Stack, Descriptor{})
 	KeyValue       = objectModel(model.KeyValue, Descriptor{Values: written.Registers, HasStaleValues: true, MayBeZero: true, WithoutAppends: objectModel(model.KeyValueRegister, registerDefaults)})
-	Registers      = objectModel(model.Registers, Descriptor{Values: written.Registers, FirstState: guessInitialMapOfRegisters, hasCausalLevels: true})
-	FencedLock     = objectModel(model.FencedLock, Descriptor{})
+	Registers      = objectModel(model.Registers, Descriptor{Values: written.Registers, Results: []RequiredResult{readsOfTxn}, FirstState: guessInitialMapOfRegisters, hasCausalLevels: true})
+	FencedLock     = objectModel(model.FencedLock, Descriptor{Results: []RequiredResult{tokenOfAcquire}})
 	AckQueue       = objectModel(model.AckQueue, Descriptor{})
-	Bank           = objectModel(model.Bank, Descriptor{})
-	ListAppend     = wholeHistoryModel("list-append", verdicts.OfTransactions, Descriptor{CollectsElements: true}, functions.Txn)
-	RWRegister     = wholeHistoryModel("rw-register", verdicts.OfTransactions, Descriptor{OrdersByVersion: true, Fallback: Registers}, functions.Txn)
+	Bank           = objectModel(model.Bank, Descriptor{Results: []RequiredResult{balancesOfRead}})
+	ListAppend     = wholeHistoryModel("list-append", verdicts.OfTransactions, Descriptor{CollectsElements: true, Results: []RequiredResult{readsOfTxn}}, functions.Txn)
+	RWRegister     = wholeHistoryModel("rw-register", verdicts.OfTransactions, Descriptor{OrdersByVersion: true, Fallback: Registers, Results: []RequiredResult{readsOfTxn}}, functions.Txn)
 	// To relate polls to sends, each message of a log is treated like a value that was written to a register.
-	Log = wholeHistoryModel("log", verdicts.OfMessages, Descriptor{Values: written.Registers},
+	Log = wholeHistoryModel("log", verdicts.OfMessages, Descriptor{Values: written.Registers, Results: []RequiredResult{messagesOfPoll, messagesOfTxn}},
 		functions.Send, functions.Batch, functions.Poll, functions.Txn, functions.Assign, functions.Subscribe, functions.Crash, functions.DebugTopicPartitions)
-	MessageQueue = wholeHistoryModel("message-queue", verdicts.OfMessages, Descriptor{},
+	MessageQueue = wholeHistoryModel("message-queue", verdicts.OfMessages, Descriptor{Results: []RequiredResult{messagesOfDrain}},
 		functions.Enqueue, functions.Dequeue, functions.Drain, functions.Ack)
-	UniqueIDs    = objectModel(model.UniqueIDs, Descriptor{})
+	UniqueIDs    = objectModel(model.UniqueIDs, Descriptor{Results: []RequiredResult{idOfGenerate}})
 	Coordination = wholeHistoryModel("coordination", verdicts.OfCoordination, Descriptor{},
 		functions.Create, functions.Delete, functions.Elect, functions.Read, functions.Close)
 )
@@ -112,8 +118,7 @@ func errIfTokensFall(h *histories.History) error {
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		token, isInteger := h.Data.Unpack(op.Result).AsInt()
-		// A response that only repeats the argument has no token.
-		if op.F != histories.Acquire || !isInteger || op.Result == op.Argument {
+		if op.F != histories.Acquire || !isInteger || !mayReturnToken(h, op) {
 			continue
 		}
 		if previous := last[op.Key]; previous != nil {
@@ -129,6 +134,16 @@ func errIfTokensFall(h *histories.History) error {
 		return nil
 	}
 	return model.Malformed(h, firstNotIncreasing, "returned a number that is not above the one before; set --model fenced-lock if these are tokens, or else --model mutex")
+}
+
+// mayReturnToken reports whether the result of an acquire may be a token. One that repeats the argument is none, since the
+// client knew it before. But a line of a log has one value for both, which may be a token unless it names the client.
+func mayReturnToken(h *histories.History, acquire *histories.Operation) bool {
+	if acquire.Result != acquire.Argument {
+		return true
+	}
+	isFromLog := h.OriginOf(acquire).Line > 0
+	return isFromLog && h.Data.Unpack(acquire.Result).String() != h.ClientName(acquire.Process)
 }
 
 // guessInitialMapOfRegisters is descriptor.FirstState for the model Registers, which treats all

@@ -119,7 +119,7 @@ func (t *leaseTracker) expireBefore(e *instanceEvent) {
 		isRivalGrant := e.isGrant() && !isRenewal
 		left := h.validUntil - t.clock.maxError - e.recordedAt
 		switch {
-		case isRenewal:
+		case isRenewal && (h == t.latest || left > 0):
 		case left <= 0:
 			t.expire(h, min(h.expiresAt, e.recordedAt))
 		case isRivalGrant && t.clock.isCoarse && left < coarseTick:

@@ -210,22 +210,16 @@ func TestModelsRefuseValuesOfTheWrongType(t *testing.T) {
 		history string
 		refused bool
 	}{
-		{model.UniqueIDs, "generate nil", true},
 		{model.UniqueIDs, "generate nil pending", false},
 		{model.Bank, "transfer {:from 0 :to 1}", true},
-		{model.Bank, "read [1 2]", true},
-		{model.Bank, `read {0 1 "0" 1}`, true},
 		{model.Bank, "read nil pending", false},
-		{model.FencedLock, "acquire :a", true},
 		{model.FencedLock, "release :a", true},
 		{model.FencedLock, "release nil", false},
 		{model.Registers, "txn [[:w 1 1 7]]", true},
 		{model.Registers, "txn [[:w 1]]", true},
 		{model.Registers, "txn [[:w 1 1]]", false},
-		{model.Set, "read 1", true},
 		{model.Set, "read #{1}", false},
 		{model.PriorityQueue, "enqueue nil", true},
-		{model.PriorityQueue, "dequeue :a", true},
 		{model.PriorityQueue, "dequeue nil", false},
 	} {
 		h, s := written(t, c.model, "nil", c.history)

@@ -131,9 +131,7 @@ func followQueues(c *prepare.Input, v *findings.Path) (*account, error) {
 			if name != "enqueue" && c.History.ConsumerGroupOf(op) != q.group {
 				continue
 			}
-			if err := q.add(c.History, int32(i), name); err != nil {
-				return nil, err
-			}
+			q.add(c.History, int32(i), name)
 		}
 		if name == "enqueue" && op.Outcome == histories.Happened {
 			a.sent++
@@ -181,7 +179,7 @@ func queuesOfGroups(h *histories.History) [][]*queue {
 }
 
 // add records an operation.
-func (q *queue) add(h *histories.History, i int32, name string) error {
+func (q *queue) add(h *histories.History, i int32, name string) {
 	op := &h.Operations[i]
 	switch {
 	case name == "ack":
@@ -195,18 +193,14 @@ func (q *queue) add(h *histories.History, i int32, name string) error {
 		}
 	case name == "drain":
 		q.empty = append(q.empty, i)
-		taken := h.Data.Unpack(op.Result)
-		if !taken.IsNil() && !taken.EachElement(func(v histories.Value) {
+		h.Data.Unpack(op.Result).EachElement(func(v histories.Value) {
 			q.taken = append(q.taken, q.newUse(h.Data.Pack(v), i))
-		}) {
-			return fmt.Errorf("event %d: expected a drain to return the list of what was left, found %v", op.Invoked, taken)
-		}
+		})
 	case op.Result == model.NilDatum:
 		q.empty = append(q.empty, i)
 	default:
 		q.taken = append(q.taken, q.newUse(op.Result, i))
 	}
-	return nil
 }
 
 // settle decides what became of each message, and appends to takings who took the acknowledged ones.

@@ -48,9 +48,6 @@ var bank = Definition[accountBalances]{
 		if _, ok := newTransfer(op.Input); op.F == "transfer" && !ok {
 			return fmt.Errorf("expected a transfer {:from a :to b :amount n}, found %v", op.Input)
 		}
-		if op.F == "read" && op.Known && !areBalances(op.Output) {
-			return fmt.Errorf("expected a read to return a map with one integer for each account, found %v", op.Output)
-		}
 		return nil
 	},
 	Step: func(held accountBalances, op Op) (accountBalances, bool) {
@@ -115,8 +112,8 @@ func eachBalance(v histories.Value, visit func(account histories.Value, balance 
 	return isMap && areIntegers
 }
 
-// areBalances reports whether Balances accepts a value.
-func areBalances(v histories.Value) bool {
+// AreBalances reports whether Balances accepts a value.
+func AreBalances(v histories.Value) bool {
 	var kinds uint32 // of the keys, as bits
 	areIntegers := true
 	isMap := histories.EachPair(v, func(account, balance histories.Value) {

@@ -39,7 +39,7 @@ func newBankSums(o *keyHistory) (*sumHistory, Ruling, error) {
 	accounts := accountNumbers{sums: s, numbers: map[histories.Value]int{}}
 	var first BalanceSummary
 	initial := o.h.Data.Unpack(o.initial)
-	hasFirst := areBalances(initial)
+	hasFirst := AreBalances(initial)
 	if hasFirst {
 		s.start, first = accounts.listBalances(initial)
 	}

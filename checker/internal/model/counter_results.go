@@ -25,9 +25,6 @@ var counterWithSums = Definition[int64]{
 		if op.F != functions.Read.Name() && op.Input.Kind() != histories.IntKind {
 			return fmt.Errorf("expected the amount to be an integer, found %v", op.Input)
 		}
-		if !op.Output.IsNil() && op.Output.Kind() != histories.IntKind {
-			return fmt.Errorf("expected the sum to be an integer, found %v", op.Output)
-		}
 		return nil
 	},
 	Step: func(sum int64, op Op) (int64, bool) {

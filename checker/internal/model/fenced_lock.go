@@ -31,9 +31,6 @@ var fencedLockModel = Definition[fencedLock]{
 		return fencedLock{}, fmt.Errorf("expected the last token that was given, found %v", v)
 	},
 	Refuse: func(op Op) error {
-		if _, ok := op.Output.AsInt(); op.F == "acquire" && op.Known && !ok {
-			return fmt.Errorf("expected an acquire to return its token, an integer, found %v", op.Output)
-		}
 		if op.F != "release" || op.Input.IsNil() || op.Input.Kind() == histories.IntKind {
 			return nil
 		}

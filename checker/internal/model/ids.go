@@ -1,7 +1,6 @@
 package model
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
@@ -31,12 +30,6 @@ var uniqueIDs = Definition[histories.Value]{
 			taken[n] = histories.LogKey(id)
 		}
 		return histories.Set(taken...), nil
-	},
-	Refuse: func(op Op) error {
-		if op.Known && op.Output.IsNil() {
-			return errors.New("expected an id, found none")
-		}
-		return nil
 	},
 	Step: func(state histories.Value, op Op) (histories.Value, bool) {
 		taken, _ := state.Elements()

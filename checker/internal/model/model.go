@@ -16,8 +16,8 @@ type Model struct {
 	// A model with it may set machine and object, to be faster.
 	Own     Own
 	actions *actionTable
-	// refuse returns an error if an operation's value has the wrong type. It may be nil.
-	refuse  func(act Action, v histories.Value) error
+	// refuse returns an error if an operation's argument has the wrong type. It may be nil.
+	refuse  func(v histories.Value) error
 	machine func(h *histories.History, initial histories.Datum, calls []Call) (Machine, error)
 	// object is for certificates, and shares no code with machine and rule.
 	object func(h *histories.History, initial histories.Datum) (object, error)

@@ -1,7 +1,6 @@
 package model
 
 import (
-	"fmt"
 	"math/bits"
 	"slices"
 
@@ -13,12 +12,6 @@ import (
 var Set = &Model{
 	Name:    "set",
 	actions: &actionTable{histories.Read: ActRead, histories.Add: actAdd},
-	refuse: func(act Action, v histories.Value) error {
-		if act == ActRead && v.Kind() != histories.ListKind && v.Kind() != histories.SetKind {
-			return fmt.Errorf("expected a list or set of elements, found %.60s", v.EDN())
-		}
-		return nil
-	},
 	machine: func(h *histories.History, initial histories.Datum, calls []Call) (Machine, error) {
 		first, err := initialElements(h, initial, "set")
 		if err != nil {

@@ -42,7 +42,7 @@ func (s *Spec) Start(key int32) histories.Datum {
 	return s.Fallback
 }
 
-// Refuse returns an error for an operation whose value has the wrong type.
+// Refuse returns an error for an operation whose argument has the wrong type. For results, see catalog.RequiredResult.
 func (s *Spec) Refuse(h *histories.History, i int32, act Action) error {
 	op := &h.Operations[i]
 	if s.Model.isWellFormed != nil && s.Model.isWellFormed(h, op) {
@@ -51,23 +51,17 @@ func (s *Spec) Refuse(h *histories.History, i int32, act Action) error {
 	if s.Model.Own != nil {
 		return s.Model.Own.validateOp(h, op)
 	}
-	if s.Model.refuse == nil {
+	if s.Model.refuse == nil || act == ActRead || act == actDequeue {
 		return nil
 	}
-	x := op.Argument
-	if act == ActRead || act == actDequeue {
-		if x = op.Result; x == NilDatum {
-			return nil
-		}
-	}
-	if err := s.Model.refuse(act, h.Data.Unpack(x)); err != nil {
+	if err := s.Model.refuse(h.Data.Unpack(op.Argument)); err != nil {
 		return Malformed(h, i, "%w", err)
 	}
 	return nil
 }
 
 // onlyIntegers is Model.refuse for objects that hold integers.
-func onlyIntegers(_ Action, v histories.Value) error {
+func onlyIntegers(v histories.Value) error {
 	if v.Kind() != histories.IntKind {
 		return fmt.Errorf("expected an integer, found %.60s", v.EDN())
 	}

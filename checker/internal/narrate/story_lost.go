@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/histories"
@@ -189,6 +190,10 @@ func (s *storyFinder) findLostMessage() *StoryBuilder {
 				continue
 			}
 			sb := s.newStoryBuilder(divergence.Lost, send, poll)
+			if peer := s.pollOfOtherGroup(send); peer != nil {
+				sb.describeSkipOfGroup(send, poll, peer)
+				return sb
+			}
 			sb.describeLoss(send)
 			note := "past the lost message"
 			if poll.version == send.version {
@@ -201,6 +206,42 @@ func (s *storyFinder) findLostMessage() *StoryBuilder {
 		}
 	}
 	return nil
+}
+
+// pollOfOtherGroup returns the poll with which another consumer group got a message, if the send is in one group's copy of
+// a log. Otherwise it returns nil.
+func (s *storyFinder) pollOfOtherGroup(send *access) *access {
+	log, group := histories.SplitLogOfGroup(send.key.name())
+	if group == "" {
+		return nil
+	}
+	for i := range s.History.Operations {
+		op := &s.History.Operations[i]
+		for n, end := recorded.StepsOf(s.History, op); n < end; n++ {
+			step := s.History.Data.Step(n)
+			if step.Kind != histories.StepPoll || step.Value != send.datum {
+				continue
+			}
+			name := s.History.KeyLabel(s.History.Data.Unpack(s.History.Data.StepKeys()[step.Key]))
+			if other, _ := histories.SplitLogOfGroup(name); other == log {
+				return &access{Operation: op, key: send.key, step: int32(n), datum: send.datum, version: send.version}
+			}
+		}
+	}
+	return nil
+}
+
+// describeSkipOfGroup blames the consumer group that read past a message, since another group found it in the log.
+func (sb *StoryBuilder) describeSkipOfGroup(send, poll, peer *access) {
+	log, group := histories.SplitLogOfGroup(send.key.name())
+	message := sb.History.Label(send.value())
+	sb.Story.Outcome = divergence.Lasted
+	sb.Story.Summary = fmt.Sprintf("consumer group %s skipped message %s at offset %d of %s, which another group got", group, message, send.version, log)
+	sb.cite(divergence.MissedWrite, send, "acknowledged, but skipped")
+	sb.cite(divergence.PeerRead, peer, "in another group")
+	sb.cite(divergence.WrongRead, poll, "past the skipped message")
+	sb.addWriteStep(words.Essential, send, "")
+	sb.addStepOfCopy(words.Essential, poll, sb.readPhrase(poll)+", and only another group got message "+message)
 }
 
 // wasEverPolled reports whether any consumer received a message. It scans the history, because the

@@ -67,10 +67,9 @@ func TestSumsThatAdditionsReturnAgreeWithTheReference(t *testing.T) {
 	}
 }
 
-func TestSumsAndAmountsAreIntegers(t *testing.T) {
+func TestAmountsAreIntegers(t *testing.T) {
 	for text, want := range map[string]string{
 		"0 :invoke :add-and-get :x\n0 :ok :add-and-get 1\n": "the amount",
-		"0 :invoke :add-and-get 1\n0 :ok :add-and-get :x\n": "the sum",
 	} {
 		h, err := histories.ReadHistory(strings.NewReader(text), histories.ReadOptions{})
 		if err == nil {

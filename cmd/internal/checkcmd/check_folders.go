@@ -85,9 +85,9 @@ func doubtsOf(found *folders.Found) []verdicts.Note {
 }
 
 // areKafkaLogs reports whether the arguments are logs of Kafka's servers rather than histories.
-// Unless --format decides, at least one argument must have logs, and none may have a history.
+// Unless the flags decide, at least one argument must have logs, and none may have a history.
 func (f *checkFlags) areKafkaLogs(in *inputs, args []string) bool {
-	if f.format != "auto" {
+	if f.format != "auto" || f.read.explainLines() {
 		return f.format == kafkaLogs
 	}
 	hasLogs := func(name string) bool {

@@ -44,6 +44,12 @@ type readFlags struct {
 	otherFormats []string
 }
 
+// explainLines reports whether the user says what the lines of the input mean. It is then a history, even if a client of
+// Kafka has added lines to it.
+func (f *readFlags) explainLines() bool {
+	return f.mapping != "" || len(f.patterns)+len(f.fields)+len(f.functions) > 0
+}
+
 func (f *readFlags) bind(command *pflag.FlagSet) {
 	f.set = pflag.NewFlagSet("spelling", pflag.ContinueOnError)
 	f.set.BoolVar(&f.keyed, "keyed", false, "read each value as a pair [key value] (default: detected)")
@@ -70,7 +76,9 @@ func (f *readFlags) bind(command *pflag.FlagSet) {
 // history's format as the user named it, or "auto". Flags are applied on top of the file of
 // --mapping.
 func (f *readFlags) options(format string) (o convert.Options, err error) {
-	o = convert.Options{CSV: format == "csv", Order: mapping.Order(f.order), ClockError: f.clockError}
+	o = convert.Options{CSV: format == "csv"}
+	o.Order = mapping.Order(f.order)
+	o.ClockError = f.clockError
 	if o, err = o.WithMappingFile(f.mapping); err != nil {
 		return o, fmt.Errorf("--mapping %w", err)
 	}
@@ -91,7 +99,7 @@ func (f *readFlags) options(format string) (o convert.Options, err error) {
 	switch {
 	case !slices.Contains([]mapping.Order{"", mapping.ByFile, mapping.ByTime}, o.Order):
 		err = fmt.Errorf("--order %s: %s", f.order, suggest.Among(f.order, []mapping.Order{mapping.ByFile, mapping.ByTime}))
-	case o.ClockError < 0 || o.ClockError > 24*time.Hour:
+	case o.ClockError < 0 || o.ClockError > mapping.MaxClockError:
 		err = fmt.Errorf("--clock-error: expected 0 to 24h, found %v", o.ClockError)
 	case o.ClockError > 0 && o.Order == mapping.ByFile:
 		err = errors.New("--clock-error orders by time, and cannot be used with --order file")

@@ -186,7 +186,8 @@ func (f *checkFlags) reportedFolder(c *cobra.Command, s source) (*cli.Reported, 
 
 // reportedHistory checks a history that does not belong to a run.
 func (f *checkFlags) reportedHistory(in *inputs, s source) (*cli.Reported, error) {
-	if f.format == "auto" && !s.foundInFolder && in.beginsLike(s.Name, kafkalogs.Detect) {
+	isDetected := f.format == "auto" && !f.read.explainLines()
+	if isDetected && !s.foundInFolder && in.beginsLike(s.Name, kafkalogs.Detect) {
 		return nil, cli.ExitWith(cli.ExitUsage, fmt.Errorf("%s is a Kafka log; use `stalemate check --report` with the logs of all nodes", s.Name))
 	}
 	o, read, err := f.options(in.c, false)

@@ -1,7 +1,6 @@
 package rootcmd
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -14,7 +13,6 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/labcmd"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/experiment"
-	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/systems/own"
 	"github.com/stalemate-io/stalemate/internal/toys/kraft"
@@ -118,18 +116,57 @@ which consistency level the main kinds break.` + cli.HelpSection("Kinds of anoma
 // listRoles lists the roles that a field of a history can have, such as the key or the client, with
 // the field names and words that are recognized without a mapping.
 func listRoles() string {
-	const roleColumn = len("  condition  ") // where the lists of names begin
-	table := func(entries map[string][]string) (lines []string) {
-		for _, name := range slices.Sorted(maps.Keys(entries)) {
-			lines = append(lines, cli.ListItem(name, cmp.Or(strings.Join(entries[name], ", "), "(only with --field)"), roleColumn))
-		}
-		return lines
-	}
-	return `--field ROLE=NAME, and "field" in a mapping file, say which field has a role.
+	text := `--field ROLE=NAME, and "field" in a mapping file, say which field has a role.
 docs/reference/file-formats.md explains them. --strict-input needs no mapping for the
-names and words below. Case and all but letters and digits do not count.` +
-		cli.HelpSection("Roles, and the standard names of their fields", table(vocab.Roles)) +
-		cli.HelpSection("Meanings and functions, and their standard words", table(convert.StandardWords()))
+names and words below. Case and all but letters and digits do not count, and the name
+of a time may end in its unit. A field gets the first role that fits it.`
+	for _, kind := range kindsOfLogs {
+		text += cli.HelpSection("Roles in "+kind.name+", and the standard names of their fields", listRules(kind.Kind))
+	}
+	isWithoutNames := func(role string) bool {
+		return !slices.ContainsFunc(vocab.Rules, func(r vocab.Rule) bool { return r.Role.String() == role })
+	}
+	text += cli.HelpSection("Roles that need --field", []string{"  " + strings.Join(xslices.Filter(vocab.RoleNames(), isWithoutNames), ", ")})
+	for _, kind := range kindsOfLogs[1:] {
+		text += cli.HelpSection("Functions in "+kind.name+", and their standard words", listWords(vocab.Functions[kind.Kind]))
+	}
+	wordsOfMeaning := map[string]string{}
+	for _, word := range slices.Sorted(maps.Keys(vocab.UsualWords)) {
+		wordsOfMeaning[vocab.MeaningNames[vocab.UsualWords[word]]] += " " + word
+	}
+	return text + cli.HelpSection("Events and outcomes, and their standard words", listWords(wordsOfMeaning))
+}
+
+const allLogs = vocab.Requests | vocab.Messages | vocab.Locks | vocab.Polls
+
+var kindsOfLogs = []struct {
+	vocab.Kind
+	name string
+}{{allLogs, "all logs"}, {vocab.Requests, "requests"}, {vocab.Messages, "messages"}, {vocab.Locks, "locks and elections"}, {vocab.Polls, "polls of leaders"}}
+
+// roleColumn is where the lists of names and words begin.
+const roleColumn = len("  add-and-get  ")
+
+// listRules lists the rules for one kind of log, or those that all kinds share.
+func listRules(kind vocab.Kind) (lines []string) {
+	for _, rule := range vocab.Rules {
+		if rule.Kinds&kind == 0 || (rule.Kinds == allLogs) != (kind == allLogs) {
+			continue
+		}
+		names := strings.Join(rule.Names, ", ")
+		if rule.Test != vocab.AnyValues {
+			names += "; if it has " + string(rule.Test)
+		}
+		lines = append(lines, cli.ListItem(rule.Role.String(), names, roleColumn))
+	}
+	return lines
+}
+
+// listWords lists the words for each meaning, which have spaces between them.
+func listWords(wordsOf map[string]string) []string {
+	return xslices.ConvertAll(slices.Sorted(maps.Keys(wordsOf)), func(meaning string) string {
+		return cli.ListItem(meaning, strings.Join(strings.Fields(wordsOf[meaning]), ", "), roleColumn)
+	})
 }
 
 func listGuards() string {

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,24 +33,29 @@ func errReadingsUnchecked(ctx context.Context) error {
 
 // Files is like Judge for a subject that was read from files. read has the first reading, and can
 // produce the others. If the plausible readings give different final answers, the result is an
-// error that names the flags which select one. A pass warns of each less plausible reading that may
-// give another answer.
+// error that names the flags which select one.
 func Files(ctx context.Context, s Subject, read formats.Result, o Options) Result {
 	_, _, s.hasUnixTimes = read.UnixTimes()
 	for _, doubt := range DoubtsOfRunHistory(s.Name, read.History.Notes) {
 		s.AddDoubt(doubt)
 	}
 	o.Check = read.CheckOptions(o.Check)
+	var firstCheck time.Duration
 	judgeReading := func(reading formats.Reading) Result {
 		s.History = reading.History
 		s.Input = reading.Notes
 		o.Check.Default = reading.Initial
-		return Judge(ctx, s, o)
+		limited := o
+		if reading.IsDoubt {
+			limited.Check.Timeout = firstCheck + extraTimeForDoubt
+		}
+		return Judge(ctx, s, limited)
 	}
 	start := time.Now()
-	r := judgeReading(formats.Reading{History: read.History, Initial: o.Check.Default, Notes: read.Notes})
+	r := judgeReading(formats.Reading{History: read.History, Initial: cmp.Or(read.Initial, o.Check.Default), Notes: read.Notes})
+	firstCheck = time.Since(start)
 	if r.Answer() == verdicts.Violated {
-		if unproven, isUnproven := judgeDoubt(ctx, s, read, o, time.Since(start)); isUnproven {
+		if unproven, isUnproven := judgeDoubt(ctx, s, read, o, firstCheck); isUnproven {
 			return unproven
 		}
 	}
@@ -58,7 +64,7 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 	known := [2]Result{r}
 	agreement, err := read.Confirm(r.answerAndClass(), func(reading formats.Reading) (formats.Judgement, error) {
 		other := judgeReading(reading)
-		if other.answerAndClass().Class != r.answerAndClass().Class {
+		if !reading.IsDoubt && other.answerAndClass().Class != r.answerAndClass().Class {
 			known[1] = other
 		}
 		if ctx.Err() != nil && other.Answer() != verdicts.Violated {
@@ -103,15 +109,6 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 		r.Verdict.AdviseOnRoles(read.RoleAdvice, read.Resignation)
 		r.refreshUndecidedLeaderFindings(ctx)
 	}
-	// An assumption names a less plausible reading that may give another answer. Only a pass needs
-	// it as a warning.
-	for _, assumption := range agreement.Assumptions {
-		if r.Answer() == verdicts.Holds {
-			r.Verdict.Warn(verdicts.CodeAssumed, assumption)
-		} else {
-			r.Remark(assumption)
-		}
-	}
 	r.markRoutineNotes(read)
 	if agreement.Note != "" {
 		r.Remark(agreement.Note)
@@ -119,6 +116,8 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 	}
 	return r
 }
+
+const extraTimeForDoubt = 2 * time.Second
 
 // judgeDoubt returns the result for a failing history whose times may not prove the failure. With hardly any order to
 // go by, a search could take very long, and could at best end in undecided. So it gets about as long as the first check.
@@ -133,7 +132,7 @@ func judgeDoubt(ctx context.Context, s Subject, read formats.Result, o Options, 
 	s.History = doubt.History
 	s.Input = doubt.Notes
 	o.Check.Default = doubt.Initial
-	o.Check.Timeout = firstCheck + 2*time.Second
+	o.Check.Timeout = firstCheck + extraTimeForDoubt
 	r = Judge(ctx, s, o)
 	if r.Err != nil || r.Answer() == verdicts.Violated {
 		return r, r.Err != nil

@@ -31,7 +31,7 @@ func TestTimeRunsOutBetweenTwoReadings(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	read.Again = func(mapping.Mapping, int) (convert.Result, error) {
+	read.Again = func(mapping.Mapping) (convert.Result, error) {
 		cancel()
 		return convert.Result{}, ctx.Err()
 	}

@@ -171,14 +171,6 @@ func WithoutReadResults(v histories.Value) histories.Value {
 // IsSteps reports whether a value is the steps of a transaction.
 func IsSteps(v histories.Value) bool { return !WithoutReadResults(v).IsNil() }
 
-// MayBeSteps is like IsSteps, but also accepts steps that are objects.
-func MayBeSteps(v histories.Value) bool { return IsSteps(v) || IsListOfObjects(v) }
-
-// AreFlags reports whether some values are flags, and the others are empty.
-func AreFlags(values []histories.Value) bool {
-	return slices.ContainsFunc(values, IsFlag) && !slices.ContainsFunc(values, func(v histories.Value) bool { return !IsFlagOrEmpty(v) })
-}
-
 // Nobody is the process of an event that names none.
 var Nobody = histories.Process{Client: -1}
 
@@ -187,3 +179,6 @@ func LooksLikeSuccess(v histories.Value) bool {
 	code, _ := v.AsInt()
 	return IsSuccess(v) || (code >= 200 && code < 300) || vocab.UsualWords[vocab.Fold(Word(v))] == vocab.Happened
 }
+
+// MayBeSteps is like IsSteps, but also accepts steps that are objects.
+func MayBeSteps(v histories.Value) bool { return IsSteps(v) || IsListOfObjects(v) }

@@ -1,6 +1,7 @@
 package cell
 
 import (
+	"math"
 	"strconv"
 	"strings"
 
@@ -40,4 +41,25 @@ func Parse(text string) (v histories.Value) {
 		}
 	}
 	return histories.String(text)
+}
+
+// Whole turns a number without a fraction, such as 7.0 or the text 1000.00, into an integer. It returns other values
+// as they are.
+func Whole(v histories.Value) histories.Value {
+	if x, isFloat := v.AsFloat(); isFloat && x == math.Trunc(x) && math.Abs(x) <= largestExactFloat {
+		return histories.Int(int64(x))
+	}
+	text, _ := v.AsString()
+	if v.Kind() == histories.NumberKind {
+		text = strings.TrimRight(v.EDN(), "NM")
+	}
+	whole, fraction, hasPoint := strings.Cut(text, ".")
+	if !hasPoint || fraction == "" || strings.Trim(fraction, "0") != "" {
+		return v
+	}
+	n, err := strconv.ParseInt(whole, 10, 64)
+	if err != nil || strconv.FormatInt(n, 10) != whole {
+		return v
+	}
+	return histories.Int(n)
 }

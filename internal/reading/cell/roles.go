@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 )
@@ -35,12 +34,6 @@ func StateOfWord(v histories.Value) histories.Role {
 // IsRoleWord reports whether a value shows that its field holds roles. On its own, "active" may be the state of anything.
 func IsRoleWord(v histories.Value) bool {
 	return StateOfWord(v) != histories.UnknownRole && vocab.Fold(Word(v)) != "active"
-}
-
-// AreRoles reports whether most of some values are roles. The others may be states such as "down".
-func AreRoles(values []histories.Value) bool {
-	count := xslices.Count(values, func(v histories.Value) bool { return StateOfWord(v) != histories.UnknownRole })
-	return 2*count > len(values) && slices.ContainsFunc(values, IsRoleWord)
 }
 
 // StateOfFlag returns ifSet if a flag is set, and the other state if it is not.

@@ -56,6 +56,9 @@ var dateLayouts = []string{
 	"2006/01/02 15:04:05", "20060102T150405Z0700",
 }
 
+// accessLogLayout is how nginx and Apache write a time.
+const accessLogLayout = "02/Jan/2006:15:04:05 -0700"
+
 // ParseStamp reads a number or an ISO 8601 time. unit is the unit of a plain number, if it is known.
 func ParseStamp(v histories.Value, unit time.Duration) (Stamp, error) {
 	if n, ok := v.AsInt(); ok || v.IsNil() {
@@ -105,6 +108,10 @@ func ParseStamp(v histories.Value, unit time.Duration) (Stamp, error) {
 }
 
 func parseDate(text string) (t time.Time, ok bool) {
+	if len(text) == len(accessLogLayout) && text[2] == '/' {
+		t, err := time.Parse(accessLogLayout, text)
+		return t, err == nil
+	}
 	if len(text) < len("20060102T150405") || (text[4] != '-' && text[4] != '/' && text[8] != 'T') {
 		return t, false
 	}

@@ -1,8 +1,11 @@
-// Package convert is the last step of reading a log. It passes each record through the mapping that the packages in
-// infer have found, and builds the history.
+// Package convert reads the files of one history. It runs the steps of the reader in their order:
 //
-// Inference sees only the first records, so that a large file is usually read once. The conversion counts all records
-// in a survey. If they contradict a fact that inference relied on, the file is read again with the whole survey.
+//  1. Package split turns the files into one table of records (records.go).
+//  2. Package infer decides what the records mean, and returns a plan.
+//  3. Package translate makes the history (read.go).
+//  4. Some questions need the whole history, such as whether its times contradict its order (review.go).
 //
-// A file in our own format needs no conversion. Package histories reads it, and the result is only examined.
+// A file in our own format or Jepsen's needs no table, since package histories reads it faster (direct.go).
+//
+// The other files tell the user how the files were read, and what to do if they cannot be.
 package convert

@@ -3,21 +3,17 @@ package convert
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
-	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
-	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
-	"github.com/stalemate-io/stalemate/internal/reading/flatlog"
-	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
-	"github.com/stalemate-io/stalemate/internal/reading/infer/outcome"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/plan"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
+	"github.com/stalemate-io/stalemate/internal/reading/table"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 )
 
 // An Explanation says how the files of a history are read.
@@ -75,230 +71,105 @@ type Choice struct {
 // Explain reads a history and says how. If the files cannot be read, it returns what it found out
 // before the error, or nil.
 func Explain(o Options, sources ...split.Source) (*Explanation, error) {
-	in, err := newInput(o, sources)
+	o = o.normalized(len(sources))
+	o.AllowsUntimed = true
+	in, err := open(o, sources)
 	if err != nil {
 		return nil, err
 	}
-	if err := in.makeRereadable(); err != nil {
+	in.head = nil // only a table shows the fields
+	r, err := in.readForUser(o)
+	if r.plan == nil {
 		return nil, err
 	}
-	return in.explain(o)
-}
-
-func (in *input) explain(o Options) (*Explanation, error) {
-	in.head = nil // only records show their fields
-	in.isObserved = true
-	o.AllowsUntimed = true
-	got, r, err := in.readHistory(o)
-	if len(r.observer.fields) == 0 {
-		return nil, err
+	if err != nil {
+		return r.explanation(), err
 	}
+	r.noteLines()
 	e := r.explanation()
-	if err == nil {
-		e.Operations = len(got.History.Operations)
-		e.mapping = func() ([]byte, error) { return r.mappingFile(got) }
-	}
-	return e, err
+	e.Operations = len(r.history.Operations)
+	e.mapping = func() ([]byte, error) { return in.mappingFile(r) }
+	return e, nil
 }
 
 // MappingFile returns a mapping that reads the files as explained. Open questions are comments in it.
 func (e *Explanation) MappingFile() ([]byte, error) { return e.mapping() }
-
-func (r *reading) explanation() *Explanation {
-	seen := r.observer
-	e := &Explanation{Format: r.FormatName, Records: "events", Times: seen.times, Fields: seen.fields, Words: seen.words, Examples: seen.examples, Notes: r.notes}
-	if r.Intervals {
-		e.Records = "operations"
-	}
-	if r.translation != nil {
-		e.describeTranslation(r.translation)
-	}
-	slices.SortStableFunc(e.Words, func(a, b Word) int { return cmp.Or(cmp.Compare(a.Field, b.Field), cmp.Compare(a.Function, b.Function)) })
-	for _, q := range mapping.OpenQuestions(r.questions) {
-		open := Question{Text: q.Text, Line: q.Example.Line}
-		for _, c := range q.Choices {
-			open.Choices = append(open.Choices, Choice{c.Text, c.FormatFlags()})
-		}
-		e.Questions = append(e.Questions, open)
-	}
-	return e
-}
-
-// describeTranslation makes the explanation of a flat log list the fields and words that the user wrote. Without it,
-// the explanation would list those of the records that package flatlog made from the log.
-func (e *Explanation) describeTranslation(t *flatlog.Translation) {
-	e.Fields = nil
-	e.Words = slices.DeleteFunc(e.Words, func(w Word) bool { return t.Roles[w.Field] != "outcome" })
-	for _, name := range t.Names {
-		e.Fields = append(e.Fields, FieldRole{Name: name, Role: cmp.Or(t.Roles[name], "ignored")})
-	}
-	for _, key := range slices.Sorted(maps.Keys(t.Inferred.Words)) {
-		field, value, _ := strings.Cut(key, ":")
-		e.Words = append(e.Words, Word{Field: field, Value: value, Meaning: t.Inferred.Words[key]})
-	}
-}
-
-// observer collects what an explanation shows.
-type observer struct {
-	times    string
-	unit     time.Duration // if it was concluded from the numbers
-	fields   []FieldRole
-	words    []Word
-	examples []Example
-	shown    map[string]bool // the kinds of records that have an example
-	ofFaults map[string]bool // the additional fields that checks read in events that are no operations
-	// For the mapping file: the fields of each role, and the words for functions and types.
-	roles            map[string][]string
-	functions, kinds map[string]string
-}
 
 const (
 	maxWords    = 60
 	maxExamples = 8
 )
 
-func newObserver() *observer {
-	return &observer{shown: map[string]bool{}, ofFaults: map[string]bool{}, roles: map[string][]string{}, functions: map[string]string{}, kinds: map[string]string{}}
-}
-
-func (o *observer) addWord(w Word) {
-	if len(o.words) < maxWords && !slices.Contains(o.words, w) {
-		o.words = append(o.words, w)
+func (r *reading) explanation() *Explanation {
+	p := r.plan
+	e := &Explanation{Format: r.records.format, Records: "operations", Times: cmp.Or(p.Clock.Description, "none"), Words: explainWords(p), Notes: r.account.Notes}
+	if p.HasCalls {
+		e.Records = "events"
 	}
-}
-
-// sawStatement notes what the value of a signal means.
-func (o *observer) sawStatement(s *layout.Signal, u outcome.SignalValue, st *outcome.SignalMeaning) {
-	if st.Meaning == vocab.Happened && (cell.Word(u.Value) == "" || (s.Role == layout.OutputRole && !cell.LooksLikeOutcome(u.Value))) {
-		return
-	}
-	meaning := vocab.MeaningNames[st.Meaning]
-	if st.Meaning == vocab.Happened && !cell.IsSet(u.Value) {
-		meaning = "nothing"
-	}
-	o.addWord(Word{Field: s.Name, Value: cell.Word(u.Value), Function: u.Function, Meaning: meaning})
-}
-
-// sawRecord notes the words of the present record, and keeps it if it is the first of its kind.
-func (o *observer) sawRecord(f *file, events []timeline.Item) {
-	if len(events) == 0 {
-		return
-	}
-	if !events[0].Process.IsClient() {
-		for _, field := range events[0].Extra {
-			_, isRead := vocab.FieldsOfEvent(events[0].F)[field.Name]
-			o.ofFaults[field.Name] = o.ofFaults[field.Name] || isRead
+	for _, c := range p.Table.Columns {
+		if roles := strings.Join(rolesOf(p, c), ", "); roles != "" || !c.HasObjects {
+			e.Fields = append(e.Fields, FieldRole{Name: c.Name, Role: cmp.Or(roles, r.useWithoutRole(c))})
 		}
-		return
 	}
-	c := f.cols
-	if name := cell.Word(c.Get(layout.FRole)); name != "" && o.functions[name] == "" && (f.layout.Intervals || events[0].Type == histories.Invoke) {
-		o.functions[name] = f.currentFunction()
-		o.addWord(Word{Field: f.layout.FirstField("f"), Value: name, Meaning: o.functions[name]})
+	examples := firstOfEach(p, func(request plan.Request) string { return fmt.Sprint(request.Name, request.Outcome) })
+	for _, request := range examples[:min(len(examples), maxExamples)] {
+		row := request.Last()
+		file := p.Table.Files[p.Table.FileOf(row)]
+		e.Examples = append(e.Examples, Example{File: file, Line: p.Table.Line(row), Record: describeRow(p, row), Became: describeRequest(p, request)})
 	}
-	if name := cell.Word(c.Get(layout.TypeRole)); name != "" && o.kinds[name] == "" && !f.layout.Intervals {
-		o.kinds[name] = vocab.MeaningNames[f.layout.EventMeaning(c.Get(layout.TypeRole))]
-		o.addWord(Word{Field: f.layout.FirstField("type"), Value: name, Meaning: o.kinds[name]})
+	for _, q := range r.account.Questions {
+		choices := xslices.ConvertAll(q.Choices, func(c mapping.Choice) Choice { return Choice{c.Text, c.FormatFlags()} })
+		e.Questions = append(e.Questions, Question{Text: q.Text, Line: p.Table.Line(q.Row), Choices: choices})
 	}
-	last := events[len(events)-1]
-	kind := last.F + " " + last.Type.String()
-	if o.shown[kind] || len(o.examples) == maxExamples {
-		return
-	}
-	o.shown[kind] = true
-	o.examples = append(o.examples, Example{File: f.name, Line: last.Line, Record: f.currentExample().String(), Became: f.describeEvents(slices.Clone(events))})
+	return e
 }
 
-// describeEvents says what an event is, or the operation of two events.
-func (f *file) describeEvents(events []timeline.Item) string {
-	for i := range events {
-		f.countStep(&events[i])
-		f.normalizeAbsentValue(&events[i])
+// useWithoutRole says what becomes of a field that has no role.
+func (r *reading) useWithoutRole(c *table.Column) string {
+	if r.history == nil || mapping.HasRelation(r.plan.Ignore, c.Name, mapping.Same|mapping.Within) || slices.Contains(r.unusedFields(), c.Name) {
+		return "ignored"
 	}
-	first, last := &events[0], &events[len(events)-1]
-	parts := []string{first.F}
-	if first.Process != cell.Nobody {
-		parts = []string{fmt.Sprintf("client %s:", first.Process), first.F}
-	}
-	if !first.Key.IsNil() {
-		parts = append(parts, "of key", first.Key.EDN())
-	}
-	if first.Type == histories.Invoke && !first.Value.IsNil() {
-		parts = append(parts, "with", first.Value.EDN())
-	}
-	switch {
-	case last.Type == histories.Invoke:
-		parts = append(parts, "begins")
-	case last.Type == histories.Fail:
-		parts = append(parts, "did not happen")
-	case last.Type == histories.Info:
-		parts = append(parts, "has an unknown outcome")
-	case vocab.IsCalledForResult(last.F) || (!last.Value.IsNil() && !vocab.MakesNewVersion(last.F)):
-		parts = append(parts, "returned", last.Value.EDN())
-	default:
-		parts = append(parts, "succeeded")
-	}
-	return fmt.Sprintf("%.200s", strings.Join(parts, " "))
+	return "kept with its event"
 }
 
-// sawFile notes the fields of a file, and its times.
-func (o *observer) sawFile(f *file) {
-	c := f.cols
-	columns := slices.SortedFunc(maps.Values(c.ByName), func(a, b *layout.Column) int { return cmp.Compare(a.Number, b.Number) })
-	for _, col := range columns {
-		field := FieldRole{Name: col.Name, Role: strings.Join(c.RolesOf(col), ", ")}
-		isContainer := col.Opened && !col.Whole && (col.Seen == nil || col.Seen.Present == 0)
-		switch {
-		case isContainer || col.Name == "" || (field.Role == "" && mapping.HasRelation(c.Wholes, col.Name, mapping.Within)):
+// explainWords lists the words for functions, types and outcomes.
+func explainWords(p *plan.Plan) (words []Word) {
+	add := func(field table.Field, row int, function, meaning string) {
+		if v, i := field.Find(row); cell.Word(v) != "" && len(words) < maxWords {
+			words = xslices.AppendNew(words, Word{Field: field[i].Name, Value: secrets.Hide(cell.Word(v)), Function: function, Meaning: meaning})
+		}
+	}
+	for _, r := range p.Requests {
+		add(p.Fields[vocab.Function], int(r.Call), "", r.Name)
+		if r.Call != r.Return {
+			add(p.Fields[vocab.Type], int(r.Call), "", vocab.MeaningNames[vocab.Called])
+		}
+		if r.Return == plan.NoRow {
 			continue
-		case field.Role == "" && hasMeaningInEvents(col.Name) && !c.Intervals:
-			field.Role = "kept with its event"
-		case field.Role == "" && o.ofFaults[col.Name] && f.IdleByName[col.Name] == nil:
-			field.Role = "kept with a fault or a leader"
-		case field.Role == "":
-			field.Role = "ignored"
 		}
-		o.fields = xslices.AppendNew(o.fields, field)
-	}
-	for r, uses := range c.Uses {
-		for _, u := range uses {
-			name := u.Name
-			if !u.Tag.IsNil() {
-				name = c.Of[layout.RoleNames[r]][u.Rank]
-			}
-			if isListed := slices.ContainsFunc(o.fields, func(f FieldRole) bool { return f.Name == u.Name }); (isListed || !u.Tag.IsNil()) && !slices.Contains(o.roles[layout.RoleNames[r]], name) {
-				o.roles[layout.RoleNames[r]] = append(o.roles[layout.RoleNames[r]], name)
-			}
+		for _, role := range []vocab.Role{vocab.Type, vocab.Outcome, vocab.Error} {
+			add(p.Fields[role], r.Last(), r.Name, vocab.MeaningNames[max(r.Outcome, vocab.Happened)])
 		}
 	}
-	o.times = f.describeTimes()
-	if f.unitKnown {
-		o.unit = f.unit
-	}
+	slices.SortStableFunc(words, func(a, b Word) int { return cmp.Or(cmp.Compare(a.Field, b.Field), cmp.Compare(a.Function, b.Function)) })
+	return words
 }
 
-// describeTimes says what the unit of a file's times is, and why.
-func (f *file) describeTimes() string {
-	byName := cmp.Or(f.layout.Units[layout.CallRole], f.layout.Units[layout.TimeRole], f.layout.Units[layout.ReturnRole])
-	switch {
-	case !f.cols.HasRole(layout.TimeRole) && !f.cols.HasRole(layout.CallRole) && !f.cols.HasDurations:
-		return "none"
-	case f.hasDates:
-		return "dates in ISO 8601"
-	case f.Unit != 0:
-		return vocab.UnitNames[f.Unit] + ", as given"
-	case byName != 0:
-		return vocab.UnitNames[byName] + ", by the name of their field"
-	case f.unitKnown:
-		return vocab.UnitNames[f.unit] + ", by the look of the numbers"
+// describeRequest says what a request did.
+func describeRequest(p *plan.Plan, r plan.Request) string {
+	text := r.Name
+	if client := p.Name(r, vocab.Process); client != "" {
+		text = "client " + client + ": " + text
 	}
-	return "nanoseconds, by default"
-}
-
-// explainNames lets an explanation show the fields of a file for which no layout was found.
-func (f *file) explainNames(s *layout.Sample) {
-	if f.observer != nil {
-		f.cols = layout.CompileColumns(f.layout, s.Names)
-		f.observer.sawFile(f)
+	if key := p.Get(r, vocab.Key); !key.IsNil() {
+		text += " of key " + key.EDN()
 	}
+	if argument := r.Asked(r.Argument); !argument.IsNil() && !vocab.Observes(r.Name) {
+		text += " with " + argument.EDN()
+	}
+	ending := map[vocab.Meaning]string{vocab.Absent: "found no value", vocab.Refused: "did not happen", vocab.Uncertain: "has an unknown outcome"}[r.Outcome]
+	if ending == "" && len(r.Result) > 0 {
+		ending = "returned " + r.Answer().EDN()
+	}
+	return fmt.Sprintf("%.200s %s", secrets.Hide(text), secrets.Hide(fmt.Sprintf("%.200s", cmp.Or(ending, "succeeded"))))
 }

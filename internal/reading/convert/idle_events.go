@@ -6,11 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
-	"github.com/stalemate-io/stalemate/internal/reading/cell"
-	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
-	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/plan"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
@@ -22,9 +21,7 @@ type idlePart struct {
 	field string // "" for the whole event
 	// likely is the name that may be meant. If the name is right, expected says what is wrong instead.
 	likely, expected string
-	file             string
 	isFault          bool // the whole event is an unfamiliar one of the nemesis
-	line             int  // of the first one; 0 if package histories has read the file
 }
 
 func (p idlePart) String() string {
@@ -48,37 +45,34 @@ func (p idlePart) question() *mapping.Question {
 	if p.field == "" {
 		leaveOut = mapping.Mapping{Functions: map[string]string{p.event: vocab.None}}
 	}
-	if p.field == "" && p.likely != "" {
+	if p.field == "" && p.likely != "" && p.expected == "" {
 		q.Choices = []mapping.Choice{{Text: "it means " + p.likely, Mapping: mapping.Mapping{Functions: map[string]string{p.event: p.likely}}}}
 	}
 	q.Choices = append(q.Choices, mapping.Choice{Text: "it does not matter", Mapping: leaveOut})
 	return q
 }
 
-// maxIdleParts limits how many idle parts are listed. One more is kept, to show that there are
-// others.
+// maxIdleParts limits how many idle parts are listed.
 const maxIdleParts = 100
 
-// findIdleParts collects what no check reads of an event that is no operation.
-func (r *reading) findIdleParts(it *timeline.Item) {
-	for _, p := range idlePartsOf(&it.Event) {
-		isListed := slices.ContainsFunc(r.idleParts, func(known idlePart) bool { return known.event == it.F && known.field == p.field })
-		if isListed || len(r.idleParts) > maxIdleParts || (p.field != "" && mapping.HasRelation(r.Ignore, p.field, mapping.Same)) {
-			continue
+// findIdleParts returns what no check reads of the events that are no operations.
+func findIdleParts(h *histories.History, ignored []string) (parts []idlePart) {
+	for i := range h.Faults {
+		e := &h.Faults[i]
+		for _, p := range idlePartsOf(e) {
+			isListed := slices.ContainsFunc(parts, func(known idlePart) bool { return known.event == e.F && known.field == p.field })
+			if isListed || len(parts) == maxIdleParts || mapping.HasRelation(ignored, p.field, mapping.Same) {
+				continue
+			}
+			p.event = e.F
+			p.likely = vocab.LikelyName(p.field, vocab.FieldsOfEvent(e.F))
+			if p.field == "" {
+				p.likely = vocab.LikelyEvent(e.F)
+			}
+			parts = append(parts, p)
 		}
-		p.event = it.F
-		p.file = it.File
-		p.line = it.Line
-		if p.field == "" {
-			p.likely = vocab.LikelyEvent(it.F)
-		} else {
-			p.likely = vocab.LikelyName(p.field, vocab.FieldsOfEvent(it.F))
-		}
-		if p.expected != "" {
-			p.likely = ""
-		}
-		r.idleParts = append(r.idleParts, p)
 	}
+	return parts
 }
 
 // idlePartsOf sets only field, expected and isFault.
@@ -106,68 +100,36 @@ func idlePartsOf(e *histories.Event) (parts []idlePart) {
 	return parts
 }
 
-func (r *reading) noteIdleParts() {
-	var ignored, faults []string
-	for i, p := range r.idleParts {
-		switch {
-		case i == maxIdleParts:
-			ignored = append(ignored, "and more")
-		case p.isFault:
-			faults = append(faults, p.String())
-		default:
-			ignored = append(ignored, p.String())
-		}
-	}
-	if len(ignored) > 0 {
-		r.addNote("ignored: %s", strings.Join(ignored, ", "))
-	}
-	if len(faults) > 0 {
-		r.addNote("taken as a fault of unknown effect, which excuses nothing: %s; --function NAME=kill and the like say what it does", strings.Join(faults, ", "))
-	}
+// namesAssumptions reports whether an event "guarantees" names some assumptions, and nothing else.
+func namesAssumptions(e *histories.Event) bool {
+	names := (&histories.History{Faults: []histories.Event{*e}}).Guarantees()
+	isUnknown := func(name string) bool { return !slices.Contains(lexicon.Assumptions(), name) }
+	return len(names) > 0 && !slices.ContainsFunc(names, isUnknown)
 }
 
-// unexplainedParts returns the idle parts that strict input refuses. Jepsen's faults may have further
-// fields, like its operations, unless these look like ours.
-func (r *reading) unexplainedParts() []idlePart {
-	return slices.DeleteFunc(slices.Clone(r.idleParts), func(p idlePart) bool {
-		return r.IsJepsen() && p.field != "" && vocab.NamedEvents[p.event] == nil && p.likely == "" && p.expected == ""
-	})
-}
-
-// refuseIdleParts returns an error that lists the unexplained parts, or nil.
-func (r *reading) refuseIdleParts() error {
-	parts := r.unexplainedParts()
-	if len(parts) == 0 {
-		return nil
-	}
-	if parts[0].line == 0 {
-		r.input.head = nil // only records have lines
-		if _, again, err := r.input.readHistory(r.Options); err == nil && len(again.unexplainedParts()) > 0 {
-			parts = again.unexplainedParts()
-		}
-	}
-	var text strings.Builder
-	text.WriteString("strict input refuses what no check reads; correct the file, or explain it with a flag or a mapping")
+func noteIdleParts(parts []idlePart, a *plan.Account) {
+	textsByIsFault := map[bool][]string{}
 	for _, p := range parts {
-		fmt.Fprintf(&text, "\n  %s:%d: %s", p.file, p.line, p)
-		for _, c := range p.question().Choices {
-			fmt.Fprintf(&text, "\n    if %s: %s", c.Text, c.FormatFlags())
-		}
+		textsByIsFault[p.isFault] = append(textsByIsFault[p.isFault], p.String())
 	}
-	return &histories.InputError{File: parts[0].file, Line: parts[0].line, Message: text.String(), Code: histories.CodeDoubtful}
+	if ignored := textsByIsFault[false]; ignored != nil {
+		a.Note("ignored: %s", strings.Join(ignored, ", "))
+	}
+	if faults := textsByIsFault[true]; faults != nil {
+		a.Note("taken as a fault of unknown effect, which excuses nothing: %s; --function NAME=kill and the like say what it does", strings.Join(faults, ", "))
+	}
 }
 
-// nameEvent sets the function of the present event, which is no operation. It returns 0 if the mapping leaves
-// the event out. An entry for clients, such as start=acquire, does not rename a fault.
-func (f *file) nameEvent(it *timeline.Item) (n int) {
-	it.F = cell.Word(f.cols.Get(layout.FRole))
-	it.Extra = slices.Clone(it.Extra)
-	switch meant := f.layout.Functions[it.F]; {
-	case meant == vocab.None:
-		f.addNote("events that are left out: %s", it.F)
-		return 0
-	case vocab.FieldsOfEvent(meant) != nil:
-		it.F = meant
+// askAboutIdleParts returns a question for each idle part that strict input refuses. Jepsen's faults may have further
+// fields, like its operations, unless these look like ours.
+func (r *reading) askAboutIdleParts() (questions []*mapping.Question) {
+	for _, p := range findIdleParts(r.history, r.plan.Ignore) {
+		isFurtherField := p.field != "" && vocab.NamedEvents[p.event] == nil && p.likely+p.expected == ""
+		if !isFurtherField || !r.isJepsen() {
+			q := p.question()
+			q.Row = int(xslices.Find(r.plan.Requests, func(request plan.Request) bool { return request.Name == p.event }).Call)
+			questions = append(questions, q)
+		}
 	}
-	return 1
+	return questions
 }

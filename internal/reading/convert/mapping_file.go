@@ -2,140 +2,82 @@ package convert
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
-	"github.com/stalemate-io/stalemate/internal/reading/infer/timing"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/text/secrets"
 )
 
-// mappingFile returns the text of a mapping that says what was detected. It settles no open question.
-func (r *reading) mappingFile(got Result) ([]byte, error) {
-	detected := r.detectedMapping()
-	detected.Words = mapping.WithoutSecrets(detected.Words)
-	open := mapping.OpenQuestions(r.questions)
-	// A role that is given is taken more literally than one that is detected. For example, a field
-	// that is sometimes a word and sometimes an object is then always the whole result. So the mapping
-	// is tried out, and leaves to detection what it cannot say.
-	for _, role := range []string{"output", "outcome", "value", "f", "key", ""} {
-		again, err := got.Again(detected, WholeFiles)
-		if err == nil && len(mapping.OpenQuestions(again.Questions)) <= len(open) && sameOperations(got.History, again.History) {
-			break
-		}
-		delete(detected.Fields, role)
-		if role == "" {
-			detected = mapping.Mapping{}
-		}
+// mappingFile returns the text of a mapping that says what was given and what was inferred. It settles no open question.
+func (in *input) mappingFile(r *reading) ([]byte, error) {
+	m := in.reproducibleMapping(r)
+	m.Words = mapping.WithoutSecrets(m.Words)
+	var entries bytes.Buffer
+	encoder := yaml.NewEncoder(&entries)
+	encoder.SetIndent(2)
+	if err := encoder.Encode(m); err != nil {
+		return nil, err
 	}
-	var text bytes.Buffer
-	text.WriteString("# For stalemate check --mapping. What this file does not say is detected.\n")
-	if all := detected.With(r.Mapping); all.IsSet() || all.TimeUnit != "" || len(all.IgnoreFiles)+len(all.Patterns) > 0 { // no line can follow {}
-		encoder := yaml.NewEncoder(&text)
-		encoder.SetIndent(2)
-		if err := encoder.Encode(all); err != nil {
-			return nil, err
-		}
-	}
-	for _, p := range r.unexplainedParts() {
-		open = append(open, p.question())
-	}
-	for _, q := range open {
-		fmt.Fprintf(&text, "\n# Open: %s. Remove the # below one choice.\n", oneLine(secrets.Hide(q.Text)))
+	text := bytes.NewBufferString("# For stalemate check --mapping. What this file does not say is detected.\n")
+	text.Write(bytes.TrimPrefix(entries.Bytes(), []byte("{}\n"))) // no line could follow that
+	for _, q := range slices.Concat(r.account.Questions, r.askAboutIdleParts()) {
+		fmt.Fprintf(text, "\n# Open: %s. Remove the # below one choice.\n", oneLine(secrets.Hide(q.Text)))
 		for _, c := range q.Choices {
-			if got.canBeReadWith(c) {
-				writeAsComment(c, &text)
-			}
+			writeAsComment(c, text)
 		}
 	}
 	return text.Bytes(), nil
 }
 
-// canBeReadWith reports whether the first records leave a choice possible.
-func (r Result) canBeReadWith(c mapping.Choice) bool {
-	if !c.MayNotFit {
-		return true
+// reproducibleMapping returns a mapping with which the files give the same history again. A role that is given is taken
+// more literally than one that is inferred, so the mapping is tried out, and leaves to inference what it cannot say.
+func (in *input) reproducibleMapping(r *reading) mapping.Mapping {
+	o := r.options
+	given := o.With(mapping.Mapping{ChosenKeyed: o.Keyed, ChosenClockError: o.ClockError})
+	if len(in.sources) == 1 && o.ClockError == 0 { // otherwise the order is implied
+		given.ChosenOrder = o.Order
 	}
-	_, err := r.Again(c.Mapping, SampleSize)
-	return err == nil
+	inferred := r.inferredMapping()
+	for _, role := range []string{"output", "outcome", "value", "input", "f", "key", "time"} {
+		all := inferred.With(given)
+		all.Patterns = given.Patterns
+		o.Mapping = all
+		again, err := in.readTable(o)
+		if err == nil && len(again.account.Questions) <= len(r.account.Questions) && sameOperations(r.history, again.history) {
+			return all
+		}
+		delete(inferred.Fields, role)
+	}
+	return given
 }
 
-// detectedMapping returns the roles, functions and words that were detected, except where a question is open.
-func (r *reading) detectedMapping() mapping.Mapping {
-	seen := r.observer
-	m := mapping.Mapping{Fields: map[string]string{}, Functions: map[string]string{}, Words: map[string]string{}, Returns: map[string]string{}}
-	// For a flat log, the observer has seen only the records that package flatlog made. A saved mapping must name the
-	// fields that the user wrote.
-	if t := r.translation; t != nil {
-		m = m.With(t.Inferred)
-		maps.DeleteFunc(m.Fields, func(role, names string) bool { return r.isOpen(role, strings.Split(names, "|")) })
-		maps.DeleteFunc(m.Functions, func(word, _ string) bool { return r.hasOpenQuestion("word " + word) })
-		maps.DeleteFunc(m.Words, func(word, _ string) bool { return r.hasOpenQuestion(word) })
-		seen = &observer{unit: seen.unit}
-	}
-	for role, names := range seen.roles {
-		if !r.isOpen(role, names) {
-			m.Fields[role] = strings.Join(names, " | ")
+// inferredMapping returns the roles, functions, words and unused fields of the plan, except where a question is open.
+func (r *reading) inferredMapping() mapping.Mapping {
+	m := r.account.Guessed.With(r.plan.Mapping)
+	m.Skip = nil
+	m.IgnoreFiles = nil
+	m.Ignore = r.unusedFields()
+	for role, field := range r.plan.Fields {
+		if len(field) > 0 {
+			m.Fields[vocab.Role(role).String()] = field.String()
 		}
 	}
-	for name, meant := range seen.functions {
-		if name != meant {
-			m.Functions[name] = meant
-		}
-	}
-	for name, meant := range seen.kinds {
-		if vocab.Meanings[name] != vocab.Meanings[meant] && !r.Intervals && vocab.UsualWords[vocab.Fold(name)] != 0 {
-			m.Words[name] = meant
-		}
-	}
-	for key, meant := range r.unexplained.Words {
-		if !r.hasOpenQuestion(key) {
-			m.Words[key] = meant
-		}
-	}
-	for function, how := range r.unexplained.Returns {
-		if !r.questions.Has("returns " + function) {
-			m.Returns[function] = how
-		}
-	}
-	for _, name := range slices.Concat(r.idleNames(), r.idleMembers()) {
-		if !r.isOpen("", []string{name}) && !slices.Contains(r.Ignore, name) {
-			m.Ignore = append(m.Ignore, name)
-		}
-	}
-	if unit := max(seen.unit, r.Unit); (unit > time.Nanosecond || r.Unit != 0) && !r.questions.Has("unit") && r.timings.GuessedUnit == 0 {
-		m.TimeUnit = vocab.UnitSymbols[unit]
-	}
-	if !r.questions.Has("unit") && r.Strict && r.timings.GuessedUnit == 0 {
-		m.TimeUnit = cmp.Or(m.TimeUnit, r.unexplained.TimeUnit)
-	}
-	if !r.hasOpenQuestion(timing.AboutTiming) && !r.hasOpenQuestion(aboutOneSidedTimes) {
-		m = m.With(r.timings.Guessed)
-		if len(r.timings.Guessed.Fields) > 0 { // the field is then the call or the return
-			delete(m.Fields, "time")
+	for _, q := range r.account.Questions {
+		m.Ignore = slices.DeleteFunc(m.Ignore, func(name string) bool { return name == q.Field })
+		maps.DeleteFunc(m.Fields, func(_, fields string) bool { return slices.Contains(strings.Split(fields, "|"), q.Field) })
+		for _, c := range q.Choices {
+			m = m.Without(c.Mapping)
 		}
 	}
 	return m
-}
-
-func (r *reading) hasOpenQuestion(id string) bool {
-	return mapping.QuestionList(mapping.OpenQuestions(r.questions)).Has(id)
-}
-
-// isOpen reports whether a question is about a role, or about one of some fields.
-func (r *reading) isOpen(role string, fields []string) bool {
-	return slices.ContainsFunc(mapping.OpenQuestions(r.questions), func(q *mapping.Question) bool {
-		return mapping.HasRelation(fields, q.Field, mapping.Same|mapping.Within) || slices.ContainsFunc(q.Choices, func(c mapping.Choice) bool { return c.Fields[role] != "" })
-	})
 }
 
 // sameOperations reports whether two histories have the same operations.

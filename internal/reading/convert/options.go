@@ -5,44 +5,28 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/plan"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Options settle what a file leaves open. The zero value detects everything.
 type Options struct {
+	plan.Settings
 	Format histories.Format
 	CSV    bool
-	// Keyed says whether values are [key value].
-	Keyed *bool
-	// Unit is the unit of times that are numbers.
+	// Unit is the unit of times that are numbers. It takes precedence over the mapping.
 	Unit time.Duration
-	// Timed is set if a verdict depends on durations, so that their unit must be certain.
-	Timed bool
-	// MaxStaleness is the limit on the age of reads, or 0.
-	MaxStaleness time.Duration
-	// AllowsUntimed is set if what is required may be decided without real time, so that operations need no invokes.
-	AllowsUntimed bool
-	// BySession is set if a verdict may depend on which client asked and which node answered.
-	BySession bool
-	// Tokens is set if the model needs the token that an acquire returns, even if it looks like a flag.
-	Tokens bool
-	// KeepsFunctions is set if the model is the user's own, so that words such as insert may be its functions.
-	KeepsFunctions bool
 	// Strict refuses whatever has no standard name, unless the mapping explains it.
 	Strict bool
-	// Initial is the initial value of the keys. It is a value, even if it looks like none.
-	Initial histories.Value
-	Order   mapping.Order
-	// ClockError is how far the clocks of two clients may differ.
-	ClockError time.Duration
-	mapping.Mapping
-	hasMappingFile bool
+	// fromFile is the part of the mapping that comes from a file. It may serve many logs, so it may say more than one needs.
+	fromFile mapping.Mapping
 }
 
 // ForCheck returns the options with what a check needs to know about the files.
@@ -53,7 +37,8 @@ func (o Options) ForCheck(check checker.Options) Options {
 	o.BySession = check.Promise != "" && !check.Promise.Implies(verdicts.Linearizable)
 	o.AllowsUntimed = verdicts.Sequential.Implies(check.Promise)
 	o.Tokens = check.Model == checker.FencedLock
-	o.KeepsFunctions = check.Model != (checker.Model{}) && !slices.Contains(checker.Models(), check.Model)
+	o.HasModel = check.Model != checker.Model{}
+	o.KeepsFunctions = o.HasModel && !slices.Contains(checker.Models(), check.Model)
 	return o
 }
 
@@ -65,7 +50,7 @@ func (o Options) WithMappingFile(name string) (Options, error) {
 	text, err := os.ReadFile(name)
 	if err == nil {
 		o.Mapping, err = mapping.ParseMapping(text)
-		o.hasMappingFile = true
+		o.fromFile = o.Mapping
 	}
 	if err != nil {
 		return o, fmt.Errorf("%s: %w", name, err)
@@ -73,14 +58,24 @@ func (o Options) WithMappingFile(name string) (Options, error) {
 	return o, nil
 }
 
-// allowsDirect reports whether package histories can read a file with these options.
-func (o Options) allowsDirect() bool {
-	keepsTimes := o.Order != mapping.ByTime && o.ClockError == 0 && o.givenTimeUnit() <= time.Nanosecond
-	return keepsTimes && !o.CSV && !o.Mapping.IsSet() && len(o.Patterns) == 0
+// withChoices returns the options with further answers to questions.
+func (o Options) withChoices(choices mapping.Mapping) Options {
+	o.Mapping = o.With(choices)
+	o.Initial = cmp.Or(choices.ChosenInitial, o.Initial)
+	o.Keyed = cmp.Or(choices.ChosenKeyed, o.Keyed)
+	o.Order = cmp.Or(choices.ChosenOrder, o.Order)
+	o.ClockError = cmp.Or(choices.ChosenClockError, o.ClockError)
+	return o
 }
 
-// givenTimeUnit returns the unit of times that the options give, or 0.
-func (o Options) givenTimeUnit() time.Duration {
-	unit, _ := vocab.ParseUnit(o.TimeUnit)
-	return cmp.Or(o.Unit, unit)
+// normalized returns the options for a number of files, with each setting in the one place where the steps look for it.
+func (o Options) normalized(files int) Options {
+	o.TimeUnit = cmp.Or(vocab.UnitSymbols[o.Unit], strings.TrimPrefix(o.TimeUnit, "auto"))
+	o.Keyed = cmp.Or(o.Keyed, o.ChosenKeyed)
+	o.Order = cmp.Or(o.Order, o.ChosenOrder)
+	o.ClockError = cmp.Or(o.ClockError, o.ChosenClockError)
+	if files > 1 || o.ClockError > 0 {
+		o.Order = mapping.ByTime
+	}
+	return o
 }

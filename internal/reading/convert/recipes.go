@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
@@ -13,11 +14,9 @@ import (
 
 // A recipe says how to read what another tool saves.
 type recipe struct {
-	// signs are fields of which each record of the tool has all.
-	signs []string
+	// signs names the fields of which each record of the tool has all, with spaces between them.
+	signs string
 	text  string
-	// isNeeded is set if no flag can help, because each record needs to be taken apart.
-	isNeeded bool
 }
 
 const (
@@ -25,41 +24,48 @@ const (
 	spansRecipe = "these are spans of OpenTelemetry; convert them with jq -c -f examples/logs/otel.jq" + inTheGuide
 )
 
-var jmeterSigns = []string{"timeStamp", "elapsed", "label"}
+const jmeterSigns = "timeStamp elapsed label"
 
 var recipes = []recipe{
 	{signs: jmeterSigns, text: "for the results of JMeter, set --mapping examples/logs/jmeter.yaml" + inTheGuide},
-	{signs: []string{"metric", "type", "data"}, text: "this is the output of k6; convert it with jq -c -f examples/logs/k6.jq" + inTheGuide, isNeeded: true},
-	{signs: []string{"metric_name", "metric_value"}, text: "this is the CSV of k6; run it with --out json=FILE, and convert that with jq -c -f examples/logs/k6.jq" + inTheGuide, isNeeded: true},
-	{signs: []string{"resourceSpans"}, text: spansRecipe, isNeeded: true},
-	{signs: []string{"context", "attributes", "start_time"}, text: spansRecipe, isNeeded: true},
-	{signs: []string{"SpanKind", "Attributes", "StartTime"}, text: spansRecipe, isNeeded: true},
-	{signs: []string{"startTimeUnixNano"}, text: spansRecipe},
-	{signs: []string{"Endpoint", "Status"}, text: "the output of etcdctl endpoint status is not read; to check etcd's leaders, poll it, and save a table with the columns time, node, leader and term", isNeeded: true},
+	{signs: "metric type data", text: "this is the output of k6; convert it with jq -c -f examples/logs/k6.jq" + inTheGuide},
+	{signs: "metric_name metric_value", text: "this is the CSV of k6; run it with --out json=FILE, and convert that with jq -c -f examples/logs/k6.jq" + inTheGuide},
+	{signs: "resourceSpans", text: spansRecipe},
+	{signs: "context attributes start_time", text: spansRecipe},
+	{signs: "SpanKind Attributes StartTime", text: spansRecipe},
+	{signs: "startTimeUnixNano", text: spansRecipe},
+	{signs: "startedDateTime request", text: "this is a HAR file; set --mapping examples/logs/har.yaml" + inTheGuide},
+	{signs: "valid?", text: "this is the result of Jepsen's own check; give the file history.edn, which lies beside it"},
+	{signs: "Endpoint Status", text: "the output of etcdctl endpoint status is not read; to check etcd's leaders, poll it, and save a table with the columns time, node, leader and term"},
 }
 
-func hasFields(rec split.Record, names ...string) bool {
-	present := split.FieldNames([]split.Record{rec})
-	return !slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(present, name) })
+func hasFields(rec split.Record, names string) bool {
+	has := split.NamesIn(rec)
+	return !slices.ContainsFunc(strings.Fields(names), func(name string) bool { return !slices.Contains(has, name) })
 }
 
-// findRecipe notes the recipe for the tool that wrote a file, unless the user already gives a mapping.
-func (f *file) findRecipe(first split.Record) {
-	if hasFields(first, jmeterSigns...) && !hasFields(first, "value") && f.Fields["value"] == "value" {
-		f.recipe = "JMeter saved no variables; run it with -Jsample_variables=key,value" + inTheGuide
+// recipeFor returns the recipe for the tool that wrote a record. It returns "" if the user has a mapping already.
+func recipeFor(o Options, first split.Record) string {
+	if hasFields(first, jmeterSigns) && !hasFields(first, "value") && o.Fields["value"] == "value" {
+		return "JMeter saved no variables; run it with -Jsample_variables=key,value" + inTheGuide
 	}
-	for _, r := range recipes {
-		if hasFields(first, r.signs...) && (r.isNeeded || !f.IsSet()) {
-			f.recipe = r.text
-			f.recipeIsNeeded = r.isNeeded
-			return
-		}
+	if o.IsSet() {
+		return ""
 	}
+	return xslices.Find(recipes, func(r recipe) bool { return hasFields(first, r.signs) }).text
 }
 
 // jmeterSamples has the last request of each thread of JMeter. JMeter also saves rows that repeat the variables of a
 // request, and that would count as further writes or reads.
 type jmeterSamples map[histories.Value]jmeterSample
+
+// newJMeterSamples returns nil unless JMeter wrote the file that begins with a record.
+func newJMeterSamples(first split.Record) jmeterSamples {
+	if !hasFields(first, jmeterSigns) {
+		return nil
+	}
+	return jmeterSamples{}
+}
 
 type jmeterSample struct {
 	label      string
@@ -71,6 +77,9 @@ var subSampleSuffix = regexp.MustCompile(`^(-\d+)+$`)
 
 // whyNoRequest says what a row is if it is no request, and otherwise returns "".
 func (last jmeterSamples) whyNoRequest(row split.Record) (reason string, err error) {
+	if last == nil {
+		return "", nil
+	}
 	start, _ := row.Get("timeStamp").AsInt()
 	elapsed, _ := row.Get("elapsed").AsInt()
 	sample := jmeterSample{cell.Word(row.Get("label")), start, start + elapsed}

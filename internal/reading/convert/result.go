@@ -2,13 +2,17 @@ package convert
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
-	"github.com/stalemate-io/stalemate/internal/reading/flatlog"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
@@ -34,23 +38,19 @@ type Result struct {
 	Resignation string
 	// FunctionAdvice says how to explain the functions that no built-in model has. It may be empty.
 	FunctionAdvice string
-	// Recipe says how to read the files, if a known tool wrote them. It may be empty.
-	Recipe string
 
-	flatKind  flatlog.Kind
+	kind      vocab.Kind
 	Initial   histories.Value
 	origin    int64 // the time in the files that is time 0 of the history
-	IsStrict  bool  // no pass may rest on an assumption
 	Questions []*mapping.Question
-	// Again reads the first records of each file with further choices. It is nil if that is impossible.
-	Again func(choices mapping.Mapping, records int) (Result, error)
+	// Again reads the files with further choices.
+	Again func(choices mapping.Mapping) (Result, error)
+	// Screen shows the questions to the user.
+	Screen Screen
 }
 
 // IsTranslated reports whether the operations were derived from a log of messages, locks or polls.
-func (r Result) IsTranslated() bool { return r.flatKind != flatlog.NotFlat }
-
-// WholeFiles is the number of records that stands for all.
-const WholeFiles = 0
+func (r Result) IsTranslated() bool { return r.kind > vocab.Requests }
 
 // UnixTimes returns the times of the first and the last call in nanoseconds since 1970. ok is false if the
 // clock of the files has another origin.
@@ -67,7 +67,7 @@ func (r Result) UnixTimes() (first, last int64, ok bool) {
 // CheckOptions completes the options of a check with what the kind of the files implies. Nodes learn of a new
 // leader one after another, so polls of leaders promise only ordered lag.
 func (r Result) CheckOptions(o checker.Options) checker.Options {
-	if r.flatKind != flatlog.LeaderPolls {
+	if r.kind != vocab.Polls {
 		return o
 	}
 	o.Model = cmp.Or(o.Model, checker.Leadership)
@@ -77,38 +77,61 @@ func (r Result) CheckOptions(o checker.Options) checker.Options {
 	return o
 }
 
-func (in *input) buildResult(o Options, h *histories.History, r *reading, direct bool) Result {
+func (in *input) resultOf(r *reading) Result {
+	summary := r.noteLines()
+	o := r.options
 	got := Result{
-		History: h, Notes: r.notes, RoutineNotes: r.routineNotes, Summary: r.summary, Direct: direct, ClientNames: r.clients, Anonymous: r.Anonymous,
-		Initial: o.Initial, origin: r.clock.origin, IsStrict: o.Strict && !r.IsJepsen(), Questions: r.questions,
-		flatKind: r.flatKind, FunctionAdvice: r.adviseOnFunctions(h), Recipe: r.recipe,
+		History: r.history, Notes: r.account.Notes, RoutineNotes: r.account.RoutineNotes, Summary: summary, Direct: r.isDirect,
+		ClientNames: r.summary.ClientNames, Anonymous: r.summary.Anonymous,
+		FunctionAdvice: r.adviseOnFunctions(),
+		kind:           r.plan.Kind, Initial: r.summary.Initial, origin: r.summary.Origin, Questions: r.account.Questions,
 	}
-	switch {
-	case r.FormatName == histories.Text.String(): // its lines have no named fields
-	case r.flatKind == flatlog.LeaderPolls:
-		got.RoleAdvice = adviceOnPolls
-	case r.hasOnlyRoleAnswers(h) && r.answersWithoutRole == 0 && !r.roleAnswers.haveEpochs():
-		got.RoleAdvice = adviceOnTerms
-	case !hasEvent(h, "leads"):
-		got.RoleAdvice = r.roleAdvice
-	case !hasEvent(h, "resigns"):
-		got.Resignation = r.resignation
+	if in.sources[0].Reopen == nil { // a warning of the history says that its times run backwards
+		got.Questions = slices.DeleteFunc(got.Questions, func(q *mapping.Question) bool { return q.ID == "order" })
 	}
-	if in.sources[0].Reopen != nil {
-		got.Again = func(choices mapping.Mapping, records int) (Result, error) {
-			other := o
-			other.Mapping = o.With(choices)
-			other.Initial = cmp.Or(choices.ChosenInitial, o.Initial)
-			other.Keyed = cmp.Or(choices.ChosenKeyed, o.Keyed)
-			other.Order = cmp.Or(choices.ChosenOrder, o.Order)
-			other.ClockError = cmp.Or(choices.ChosenClockError, o.ClockError)
-			again := &input{sources: in.sources, survey: in.survey, late: in.late, calendar: in.calendar, cutLines: maps.Clone(in.cutLines), constantLabel: in.constantLabel, records: records}
-			if records == WholeFiles {
-				again.head = in.head
-			}
-			got, _, err := again.readHistory(other)
-			return got, err
+	got.RoleAdvice, got.Resignation = r.adviseOnRoles()
+	if len(got.Questions) > 0 {
+		got.Screen = r.screen(got.Questions)
+	}
+	got.Again = func(choices mapping.Mapping) (Result, error) {
+		other, err := in.read(o.withChoices(choices).normalized(len(in.sources)))
+		if err != nil {
+			return Result{}, err
 		}
+		return in.resultOf(other), nil
 	}
 	return got
+}
+
+// noteLines says how many lines there are, which were left out, and how the first ones were read. It returns the routine
+// notes among these, which reveal a wrong guess.
+func (r *reading) noteLines() (summary []string) {
+	var reasons []string
+	leftOut := 0
+	for _, reason := range slices.Sorted(maps.Keys(r.account.LeftOut)) {
+		reasons = append(reasons, fmt.Sprintf("%s: %d", reason, r.account.LeftOut[reason]))
+		leftOut += r.account.LeftOut[reason]
+	}
+	count := r.records.table.Len()
+	for _, notInTable := range r.records.account.LeftOut {
+		count += notInTable
+	}
+	noun := cmp.Or(map[string]string{"csv": "row", "json": "record", "edn": "record"}[r.records.format], "line")
+	lines := english.Count(count, noun)
+	if leftOut > 0 && !r.isDirect {
+		r.account.Note("%s, %d used; left out are %s", lines, count-leftOut, strings.Join(reasons, "; "))
+	}
+	if r.plan.HasOwnNames && r.plan.Kind <= vocab.Requests {
+		return nil
+	}
+	if leftOut == 0 {
+		summary = append(summary, lines+", all used")
+	}
+	if len(r.summary.Examples) > 0 {
+		summary = append(summary, strings.Join(r.summary.Examples, "; "))
+	}
+	for _, text := range summary {
+		r.account.Describe("%s", text)
+	}
+	return summary
 }

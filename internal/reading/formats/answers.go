@@ -13,12 +13,15 @@ type Answer string
 
 // The answers.
 const (
-	passes         Answer = "PASS"
-	fails          Answer = "FAIL"
-	undecided      Answer = "UNDECIDED"
+	passes    Answer = "PASS"
+	fails     Answer = "FAIL"
+	undecided Answer = "UNDECIDED"
+	// unproven is the answer for a reading that fails, but whose Doubt does not.
+	unproven       Answer = "UNDECIDED BY ITS TIMES"
 	nothingChecked Answer = "NOTHING TO CHECK"
 	refusedInput   Answer = "AN ERROR"
-	notTried       Answer = "NOT TRIED"
+	// damagedLine is the answer for a reading in which a line lacks a part. That does not speak against the reading.
+	damagedLine Answer = "AN ERROR IN ONE LINE"
 )
 
 // A Judgement is the answer about one reading, and the class of its verdict if it has one.

@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/plan"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
@@ -33,7 +34,7 @@ func blur(t *testing.T, random *rand.Rand, events []histories.Event) blurredHist
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := convert.Options{Order: mapping.ByTime, ClockError: time.Duration(random.IntN(8)) * time.Millisecond}
+	o := convert.Options{Settings: plan.Settings{Order: mapping.ByTime, ClockError: time.Duration(random.IntN(8)) * time.Millisecond}}
 	perTick := 1 + random.IntN(4)
 	for i := range events {
 		events[i].Time = int64(i/perTick) * 1e6
@@ -195,7 +196,7 @@ func TestAClientOfTransactionsKeepsItsOrderWithAnyClock(t *testing.T) {
 func TestRealTimeAndTheOrderOfAClientConnectKeys(t *testing.T) {
 	const log = "client,op,key,value,call_ms,return_ms\n1,write,x,1,0,10\n1,write,y,1,10,11\n2,read,y,1,4,6\n3,read,x,,%d,13\n"
 	for lastCall, want := range map[int]verdicts.Answer{11: verdicts.Holds, 12: verdicts.Violated} {
-		v := verdict(t, spelling{convert.Options{ClockError: 5 * time.Millisecond}, []string{fmt.Sprintf(log, lastCall)}})
+		v := verdict(t, spelling{convert.Options{Settings: plan.Settings{ClockError: 5 * time.Millisecond}}, []string{fmt.Sprintf(log, lastCall)}})
 		if v.Kept != want || (want == verdicts.Holds && v.Warns(verdicts.CodeClientsOverlap)) {
 			t.Errorf("a last read from %d ms on is %s (%s) with the warnings %q, want %s", lastCall, v.Kept, v.Reason, v.Warnings(), want)
 		}
@@ -209,7 +210,7 @@ func TestAClientOfOtherObjectsKeepsItsOrderWithinTheClockError(t *testing.T) {
 		"1,add,1,0,1\n1,read,0,2,3\n2,read,0,3,4\n2,read,1,50,51\n":                verdicts.Violated,
 		"1,read,1,2,3\n1,write,1,2,2\n":                                            verdicts.Holds,
 	} {
-		v := verdict(t, spelling{convert.Options{ClockError: 5 * time.Millisecond}, []string{"client,op,value,call_ms,return_ms\n" + rows}})
+		v := verdict(t, spelling{convert.Options{Settings: plan.Settings{ClockError: 5 * time.Millisecond}}, []string{"client,op,value,call_ms,return_ms\n" + rows}})
 		if v.Kept != want {
 			t.Errorf("got %s (%s), want %s for\n%s", v.Kept, v.Reason, want, rows)
 		}

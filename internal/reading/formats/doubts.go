@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
-	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 )
 
@@ -23,11 +22,8 @@ func (r Result) ReadDoubt() (*Doubt, error) {
 	if i < 0 {
 		return nil, nil
 	}
-	if r.Again == nil {
-		return nil, r.refuseAll("the input cannot be read a second time")
-	}
 	q := r.Questions[i]
-	got, err := r.Again(q.Choices[1].Mapping, convert.WholeFiles)
+	got, err := r.Again(q.Choices[1].Mapping)
 	if _, isUnfit := errors.AsType[*histories.InputError](err); isUnfit {
 		return nil, nil
 	}
@@ -35,7 +31,19 @@ func (r Result) ReadDoubt() (*Doubt, error) {
 		return nil, err
 	}
 	text := fmt.Sprintf("the history fails if %s (%s), but %s", q.Choices[0].Text, q.Choices[0].FormatFlags(), q.Text)
-	return &Doubt{Result{got}.reading(), text}, nil
+	reading := Result{got}.reading()
+	reading.IsDoubt = true
+	return &Doubt{reading, text}, nil
+}
+
+// isUnproven reports whether a history that fails has a Doubt that does not.
+func (r Result) isUnproven(judge Judge) (bool, error) {
+	doubt, err := r.ReadDoubt()
+	if doubt == nil {
+		return false, err
+	}
+	other, err := judge(doubt.Reading)
+	return other.Answer != fails, err
 }
 
 // refuseIfUnproven returns an error if a history fails, but its Doubt does not. A converted file could not say so.

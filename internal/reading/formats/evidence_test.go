@@ -39,11 +39,11 @@ func TestReadsOfNilBesideAnInitialValue(t *testing.T) {
 		want       verdicts.Answer
 		warns      bool
 	}{
-		{"a written key vanishes", rows(header + "0,1,put,a,7,200 2,3,get,a,,404"), verdicts.Violated, false},
+		{"a written key vanishes", rows(header + "0,1,put,a,7,200 2,3,get,a,7,200 4,5,get,a,,404"), verdicts.Violated, false},
 		{"an empty value", rows(header + "0,1,put,a,7,200 2,3,get,a,7,200 4,5,get,a,,200"), verdicts.Violated, false},
 		{"an untouched key vanishes", rows(header + "0,1,put,a,7,200 2,3,get,a,7,200 4,5,get,b,,404"), verdicts.Violated, false},
 		{"a key is missing at first", rows(header + "0,1,get,a,,404 2,3,put,a,7,200 4,5,get,a,7,200"), verdicts.Violated, false},
-		{"it is missing twice", rows(header + "0,1,get,a,,404 2,3,put,a,7,200 4,5,get,a,,404"), verdicts.Violated, false},
+		{"it is missing twice", rows(header + "0,1,get,a,,404 2,3,put,a,7,200 4,5,get,a,,404 6,7,get,b,0,200"), verdicts.Violated, false},
 		{"a timeout", rows(header + "0,1,get,a,0,200 2,3,put,a,7,200 4,5,get,a,,timeout"), verdicts.Holds, false},
 		{"Knossos's rule", jepsen + "{:process 0, :type :invoke, :f :read} {:process 0, :type :ok, :f :read, :value 1}", verdicts.Holds, true},
 	} {
@@ -153,15 +153,11 @@ func TestAFirstWriteAtAFollower(t *testing.T) {
 }
 
 func TestAHostMayBeAPartOfTheNameOfAHolder(t *testing.T) {
-	const log = "ts_ms,host,worker,event,lock 0,h0,1,acquired,mail 1,h0,0,acquired,billing 2,h0,1,released,mail "
-	for rest, isDoubtful := range map[string]bool{
-		"3,h1,0,acquired,billing 4,h0,0,released,billing 5,h1,0,released,billing": true,
-		"3,h0,0,released,billing 4,h1,0,acquired,billing 5,h1,0,released,billing": false,
-	} {
-		_, err := mustRead(t, convert.Options{}, rows(log+rest)).ConfirmWith(Checking(t.Context(), checker.Options{}))
-		if IsDoubtful(err) != isDoubtful {
-			t.Errorf("%s: got %v", rest, err)
-		}
+	const log = "ts_ms,host,worker,event,lock 0,h0,1,acquired,mail 1,h0,0,acquired,billing 2,h0,1,released,mail " +
+		"3,h1,0,acquired,billing 4,h0,0,released,billing 5,h1,0,released,billing"
+	_, err := mustRead(t, convert.Options{}, rows(log)).ConfirmWith(Checking(t.Context(), checker.Options{}))
+	if !IsDoubtful(err) {
+		t.Errorf("got %v, want a question", err)
 	}
 }
 

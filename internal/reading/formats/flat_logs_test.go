@@ -77,7 +77,7 @@ func TestLogsOfScripts(t *testing.T) {
 		{"it may have been restarted", []string{lock + "1000,b,acquired,x 2000,b,released,x 3000,a,acquired,x"}, "", undecided, "had died"},
 		{"the same with two locks", []string{lock + "1000,b,acquired,x 2000,b,released,x 3000,c,acquired,y"}, "", undecided, "had died"},
 		{"the same with polls", []string{"ts_ms,node,role 0,a,leader 0,b,follower 3000,b,leader 6000,b,follower 7000,a,leader"}, "", undecided, "had died"},
-		{"two locks", []string{lock + "1000,b,acquired,y 3000,a,released,x 4000,b,released,y"}, "", passes, ""},
+		{"two locks", []string{lock + "1000,b,acquired,y 3000,a,released,x 4000,b,released,y 5000,a,acquired,y"}, "", passes, ""},
 		{"two holders of one of two locks", []string{lock + "1000,b,acquired,y 2000,b,acquired,x 3000,a,released,x"}, "", fails, ""},
 
 		{"leaders among operations", []string{"start_ms,end_ms,op,value,server 0,0,leads,,a 1,2,update,1,a 3,4,update,2,a 5,6,select,1,b"}, "", fails, `"register"`},
@@ -85,7 +85,7 @@ func TestLogsOfScripts(t *testing.T) {
 		{"final reads", []string{markers + "4,,start-kill,,,a 5,,stop-kill,,,a 6,,final-reads,,, 7,8,read,k,1,b"}, verdicts.OrderedLag, fails, "stuck"},
 		{"final reads without a time", []string{markers + ",,final_reads,,, 7,8,read,k,1,b"}, verdicts.OrderedLag, fails, "stuck"},
 		{"a stale read before the final reads", []string{markers + "4,5,read,k,1,b ,,final-reads,,, 7,8,read,k,2,b"}, verdicts.OrderedLag, passes, ""},
-		{"the manual's marker", []string{`{"op":"write","value":1,"start":0,"end":1} {"process":"nemesis","type":"info","f":"final-reads"} {"op":"read","start":2,"end":3}`},
+		{"the manual's marker", []string{`{"op":"write","value":1,"start":0,"end":1} {"process":"nemesis","type":"info","f":"final-reads"} {"op":"read","value":null,"start":2,"end":3}`},
 			verdicts.OrderedLag, fails, "stuck"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -110,7 +110,7 @@ func TestLogsOfScripts(t *testing.T) {
 
 func TestLogsThatCannotDecide(t *testing.T) {
 	for text, want := range map[string]string{
-		"ts_ms,instance,event,lock,lease 0,a,acquired,x,71 1000,b,acquired,x,72 3000,a,released,x,71 4000,b,released,x,72": "--ignore lease",
+		"ts_ms,instance,event,lock,lease 0,a,acquired,x,71 1000,b,acquired,x,72 3000,a,released,x,71 4000,b,released,x,72": "which unit lease has",
 		"ts_ms,op,topic,offset,value 1,send,t,,a 2,send,t,,b 3,send,t,,c 5,poll,t,0,a 6,poll,t,1,c":                        "no-offset=ok",
 	} {
 		got, err := read(convert.Options{}, rows(text))
@@ -139,14 +139,15 @@ func TestAssumptionsAboutLogsOfScripts(t *testing.T) {
 	}
 }
 
-func TestReadsThatBeginAfterTheSample(t *testing.T) {
+func TestReadsThatBeginLateInALongLog(t *testing.T) {
+	const rowsOfEach = 3000
 	text := "start,end,query,id,data\n"
 	for _, verb := range []string{"INSERT", "SELECT"} {
-		for i := range convert.SampleSize + 1 {
+		for i := range rowsOfEach {
 			text += fmt.Sprintf("%d,%[1]d,%s,r%d,%[3]d\n", len(text), verb, i)
 		}
 	}
-	if h := mustRead(t, convert.Options{}, text).History; len(h.Keys) <= convert.SampleSize {
+	if h := mustRead(t, convert.Options{}, text).History; len(h.Keys) != rowsOfEach {
 		t.Errorf("got %d keys", len(h.Keys))
 	}
 }
@@ -154,10 +155,10 @@ func TestReadsThatBeginAfterTheSample(t *testing.T) {
 func TestAdviceOnLogsOfScripts(t *testing.T) {
 	for text, want := range map[string]string{
 		"ts,broker,partition,leader 0,1,0,1 1,2,0,1":                        "record the epoch",
-		"city,rain Oslo,3 Rome,1":                                           "a table with the columns city, rain",
+		"city,rain Oslo,3 Rome,1":                                           "candidates: city, rain",
 		"ts,instance,event 0,a,elected 1,a,resigned":                        "--merge",
 		"ts,event,topic,offset,value 0,consume,t,0,a":                       "only consumed",
-		"start,end,query,sku,qty,tag 0,1,bump,a,1,x 2,3,peek,a,1,y":         "--field f=query,value=NAME --function bump=FUNCTION,peek=FUNCTION",
+		"start,end,query,sku,qty,tag 0,1,bump,a,1,x 2,3,peek,a,1,y":         "--function bump=FUNCTION",
 		"start,end,op,sku,qty 0,1,update,a,1 2,3,update,b,2 4,5,select,a,9": "--field value=NAME",
 	} {
 		if _, err := read(convert.Options{}, rows(text)); err == nil || !strings.Contains(err.Error(), want) {

@@ -1,10 +1,6 @@
 // Package formats reads histories as people and other tools save them, and says what it detected.
 //
-// Reading has three steps, which lie beside this package:
-//
-//  1. Package split turns a text into records.
-//  2. The packages in infer find the possible mappings, which say what fields and words mean.
-//  3. Package convert builds a history with one mapping.
+// Package convert reads the files with one mapping, which says what their fields and words mean.
 //
 // What the data leaves open is a question, whose choices are mappings. Read takes the first choice of
 // each, and Result.Confirm checks the other combinations. So a new kind of doubt needs no rule that

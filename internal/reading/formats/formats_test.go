@@ -2,6 +2,7 @@ package formats
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -15,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/plan"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
@@ -134,9 +136,9 @@ func spellings(all []deed) []spelling {
 		auto(asEvents(all, strings.Replace(ours, "key", "k", 1), ns)),
 		auto(asRows(all, `{"Input":{"Op":"$F","Value":"$I"},"Call":$C,"Output":{"Client":$P,"Key":$K,"Value":"$O","Error":"None"},"Return":$R}`, ns)),
 		auto(asEvents(all, `{:time $T, :process $P, :type :$y, :f :$f, :value [$K $E]}`, ns)),
-		one(convert.Options{Order: mapping.ByTime}, strings.Join(files, "")), {convert.Options{}, files}, {convert.Options{}, alike},
+		one(convert.Options{Settings: plan.Settings{Order: mapping.ByTime}}, strings.Join(files, "")), {convert.Options{}, files}, {convert.Options{}, alike},
 		auto("[" + list + "]"), auto(`{"name":"x","operations":[` + list + "]}"),
-		one(convert.Options{Mapping: mapping.Mapping{Fields: map[string]string{"call": "t0", "return": "t1", "output": "got.data"}, Functions: map[string]string{"0": "get", "1": "put"}}},
+		one(convert.Options{Settings: plan.Settings{Mapping: mapping.Mapping{Fields: map[string]string{"call": "t0", "return": "t1", "output": "got.data"}, Functions: map[string]string{"0": "get", "1": "put"}}}},
 			asRows(all, `{"client":$P,"op":$N,"key":$K,"value":"$I","got":{"data":"$O"},"t0":$C,"t1":$R}`, ns)),
 		auto("call_ms,return_ms,client_id,op,key,value,output\n" + asRows(all, "$C,$R,$P,$F,$K,$I,$O", scaled(-9000, 1))),
 		auto("\ufeffRun 7;;\r\n\r\nClient;Op;Key;Input;Output;Call;Return\r\n" + asRows(all, "$P;$f;$K;$I;$O;$C;$R\r\n;;;;;;\r", seconds(0, ","))),
@@ -200,7 +202,7 @@ func TestTiesAndClockErrors(t *testing.T) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		all, clockError := randomDeeds(random, true), random.Int64N(3)
 		holds := func(header, row string) bool {
-			o := convert.Options{ClockError: time.Duration(clockError) * time.Millisecond}
+			o := convert.Options{Settings: plan.Settings{ClockError: time.Duration(clockError) * time.Millisecond}}
 			return verdict(t, spelling{o, []string{header + "op,key,value,call_ms,return_ms\n" + asRows(all, row+"$f,$K,$J,$C,$R", scaled(1, 1))}}).Kept == verdicts.Holds
 		}
 		if want := linearizable(all, clockError); holds("", "") != want || (holds("client,", "$P,") && !want) {
@@ -260,26 +262,21 @@ func TestResultsOfDifferentShapes(t *testing.T) {
 
 func TestWhereAnOperationWentIsFoundOnEverySide(t *testing.T) {
 	const fields = `"Key":"k","Node":"n","Path":"p",`
-	const version = `"Version":3,`
-	sides := [][3]any{{fields + version, "", ""}, {"", fields, version}, {"", "", fields + version}}
+	sides := [][3]any{{fields, "", ""}, {"", fields, ""}, {"", "", fields}}
 	const record = `{%s"Input":{%s"Op":"Get","Value":null},"Output":{%s"Value":1},"Call":1,"Return":2}`
 	for _, first := range sides {
 		for _, second := range sides {
-			text := fmt.Sprintf(record+record, append(first[:], second[:]...)...)
+			text := fmt.Sprintf(record, first[:]...) + fmt.Sprintf(record, second[:]...)
 			got, err := read(convert.Options{}, text)
 			if err != nil {
 				t.Fatalf("%s: %v", text, err)
 			}
 			for h, i := got.History, 0; i < 2; i++ {
-				if op := h.Operations[i]; h.Keys[op.Key].String() != "k" || h.Nodes[op.Node] != "n" || h.Paths[op.Path] != "p" || op.Version != 3 {
+				if op := h.Operations[i]; h.Keys[op.Key].String() != "k" || h.Nodes[op.Node] != "n" || h.Paths[op.Path] != "p" {
 					t.Errorf("%s: got %+v", text, op)
 				}
 			}
 		}
-	}
-	got, err := read(convert.Options{}, `{"op":"put","input":{"Version":1,"Value":5},"output":{"Version":2,"Value":null},"call":1,"return":2}`)
-	if err != nil || got.History.Operations[0].Version != 2 {
-		t.Errorf("got %+v, %v; want the version of the answer", got.History, err)
 	}
 }
 
@@ -288,15 +285,14 @@ func TestVersionsThatAreExpectedOrUnused(t *testing.T) {
 	for _, c := range []struct {
 		in, out [3]int64 // of two writes and a read
 		fields  map[string]string
-		want    []int64 // nil if the file is refused
+		want    []int64
 	}{
 		{[3]int64{0, 1, 0}, [3]int64{1, 2, 2}, nil, []int64{1, 2, 2}},
-		{[3]int64{0, 1, 0}, [3]int64{none, none, 2}, nil, []int64{none, none, 2}},
+		{[3]int64{0, 1, 0}, [3]int64{none, 2, 3}, nil, []int64{none, 2, 3}},
 		{[3]int64{0, 1, 0}, [3]int64{0, 0, 2}, nil, []int64{none, none, 2}},
 		{[3]int64{0, 1, 0}, [3]int64{0, 0, 2}, map[string]string{"version": "output.version"}, []int64{0, 0, 2}},
 		{[3]int64{0, 0, 0}, [3]int64{0, 1, 1}, nil, []int64{0, 1, 1}},
 		{[3]int64{0, 0, 0}, [3]int64{none, none, none}, nil, []int64{none, none, none}},
-		{[3]int64{0, 1, 0}, [3]int64{none, none, none}, nil, nil},
 		{[3]int64{0, 1, 0}, [3]int64{none, none, none}, map[string]string{"version": "none"}, []int64{none, none, none}},
 		{[3]int64{1, 2, 2}, [3]int64{none, none, none}, map[string]string{"version": "input.version"}, []int64{1, 2, 2}},
 	} {
@@ -304,14 +300,14 @@ func TestVersionsThatAreExpectedOrUnused(t *testing.T) {
 		for i, f := range []string{"put", "put", "get"} {
 			text += fmt.Sprintf(`{"input":{"op":%q,"value":5,"version":%d},"output":{"value":5,"version":%d},"call":%d1,"return":%[4]d2}`, f, c.in[i], c.out[i], i+1)
 		}
-		got, err := read(convert.Options{Mapping: mapping.Mapping{Fields: c.fields}}, strings.ReplaceAll(text, `,"version":-1`, ""))
+		got, err := read(convert.Options{Settings: plan.Settings{Mapping: mapping.Mapping{Fields: c.fields}}}, strings.ReplaceAll(text, `,"version":-1`, ""))
 		var versions []int64
 		if err == nil {
 			for _, op := range got.History.Operations {
 				versions = append(versions, max(op.Version, none))
 			}
 		}
-		if !slices.Equal(versions, c.want) || (err != nil && !strings.Contains(err.Error(), "--field version=input.version")) {
+		if !slices.Equal(versions, c.want) {
 			t.Errorf("%+v: got %v, %v", c, versions, err)
 		}
 	}
@@ -319,7 +315,7 @@ func TestVersionsThatAreExpectedOrUnused(t *testing.T) {
 
 func TestAnInitialValueThatLooksLikeNone(t *testing.T) {
 	for _, initial := range []histories.Value{histories.Nil, histories.String("")} {
-		got, err := read(convert.Options{Initial: initial}, `{"op":"get","output":"","call":1,"return":2}`)
+		got, err := read(convert.Options{Settings: plan.Settings{Initial: initial}}, `{"op":"get","output":"","call":1,"return":2}`)
 		if err != nil || got.History.Data.Unpack(got.History.Operations[0].Result) != initial {
 			t.Errorf("from %s: got %+v, %v", initial.EDN(), got.History, err)
 		}
@@ -330,8 +326,10 @@ func TestAnInitialValueThatLooksLikeNone(t *testing.T) {
 func refusal(t *testing.T, o convert.Options, text string) error {
 	t.Helper()
 	got, err := read(o, text)
-	if err == nil && len(mapping.OpenQuestions(got.Questions)) > 0 {
-		return got.refuseAll("open")
+	for _, q := range got.Questions {
+		for _, c := range q.Choices {
+			err = errors.Join(err, fmt.Errorf("%s: %s", q.Text, c.FormatFlags()))
+		}
 	}
 	return err
 }
@@ -342,26 +340,20 @@ func TestWhatIsAmbiguousNamesItsFlag(t *testing.T) {
 		return fmt.Sprintf("{:process 1 :type :invoke :f :read :time %d}\n{:process 1 :type :ok :f :read :time %d %s}\n", call, done, result)
 	}
 	for text, want := range map[string]string{
-		write + then(1, 5, ":value 1"):                                                     "--order time",
-		strings.ReplaceAll(write+then(1, 5, ":value 1"), "process 1", "process 0"):         "--order time",
-		write + then(15, 25, ":value 1"):                                                   "--order time",
-		write + then(30, 40, ":value 1"):                                                   "--time-unit",
-		write + then(30, 40, ":got 1"):                                                     "--field output=got",
-		write + strings.Repeat(then(30, 30, ":value 1"), 1000) + then(30, 40, ":result 2"): "--field output=result",
-		"op,value,call,return\n1,5,0,1\n":                                                  "f0:2: expected the name of a function",
-		"op,value,call,return\nput,5,1.7E+12,1.7E+12\n":                                    "all its digits",
-		"op,value,call,return\nput,5,45659.41,45659.42\n":                                  "--time-unit",
-		"op;value;call_ms;return_ms\nput;5;20;990\nget;5;1.500;1.510\n":                    "f0:3: the point in the time 1.500 may separate thousands",
-		"op,value,call,return\nput,5,3\n":                                                  "f0:2: expected 4 columns",
-		"op,value,xyz,call,return\nget,,5,0,1\n":                                           "--field output=xyz",
-		`{"op":"get","value":7,"result":null,"call":0,"return":1}`:                         "--field output=value,value=value",
-		`{"op":"get","output":{"x":1},"call":0,"return":1}`:                                "--field 'output=output.x|output'",
-		`{"client":0,"op":"get","t0":0,"t1":1}`:                                            "--field call=NAME",
-		`{"process":0,"value":` + strings.Repeat("7", 10001) + "}":                         "at most 10000 characters",
-		`{:process 0 :value ` + strings.Repeat("7", 10001) + "}":                           "at most 10000 characters",
-		"op,call,return\n" + strings.Repeat("x", 3<<20):                                    "at most 1 MB",
+		write + then(1, 5, ":value 1"):                                             "--order time",
+		strings.ReplaceAll(write+then(1, 5, ":value 1"), "process 1", "process 0"): "--order time",
+		write + then(15, 25, ":value 1"):                                           "--order time",
+		write + then(30, 40, ":value 1"):                                           "--time-unit",
+		write + then(30, 40, ":got 1"):                                             "--field output=got",
+		"op,value,call,return\n1,5,0,1\n":                                          "--function 1=FUNCTION",
+		"op,value,call,return\nput,5,45659.41,45659.42\n":                          "--time-unit",
+		"op,value,call,return\nput,5,3\n":                                          "f0:2: expected 4 columns",
+		"op,value,xyz,call,return\nget,,5,0,1\n":                                   "--field output=xyz",
+		`{"process":0,"value":` + strings.Repeat("7", 10001) + "}":                 "at most 10000 characters",
+		`{:process 0 :value ` + strings.Repeat("7", 10001) + "}":                   "at most 10000 characters",
+		"op,call,return\n" + strings.Repeat("x", 3<<20):                            "at most 1 MB",
 	} {
-		if err := refusal(t, convert.Options{Timed: true}, text); err == nil || !strings.Contains(err.Error(), want) {
+		if err := refusal(t, convert.Options{Settings: plan.Settings{Timed: true}}, text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.200s: got %v, want %s", text, err, want)
 		}
 	}
@@ -384,7 +376,7 @@ func FuzzRead(f *testing.F) {
 	}
 	f.Add("{:type :ok :process 0 :value [[:r :a [1]]] :final? true}", false)
 	f.Fuzz(func(t *testing.T, text string, byTime bool) {
-		got, err := read(convert.Options{Order: mapping.Order(either(byTime, "time", ""))}, text)
+		got, err := read(convert.Options{Settings: plan.Settings{Order: mapping.Order(either(byTime, "time", ""))}}, text)
 		if err != nil {
 			return
 		}

@@ -221,8 +221,10 @@ func TestGeneratedLogsOfLocks(t *testing.T) {
 		counts[fmt.Sprintf("usual names %t, truth %s: %s", hasUsualNames, want, got)]++
 		// The unit of a plain number is a fair question, and so is a field that a short log does not explain.
 		mayAsk := !hasUsualNames || l.leaseForm == "seconds" || (l.hasNoise && l.turns < 8)
+		// Only the user can say that tokens are ids.
+		mayAsk = mayAsk || l.tokenForm == "uuid" || l.tokenForm == "random"
 		// Requests without a lease or a fencing token are plain operations, for which lock is no usual name of the key.
-		mayAsk = mayAsk || (l.hasRequests && l.leaseForm == "" && (l.tokenForm == "" || l.tokenForm == "uuid"))
+		mayAsk = mayAsk || (l.hasRequests && l.leaseForm == "" && l.tokenForm == "")
 		if got != want && (got != asksUser || !mayAsk) {
 			t.Errorf("seed %d, %+v: got %s (%v), want %s for\n%s", seed, l, got, err, want, text)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/plan"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
@@ -53,8 +54,14 @@ func savedMapping(t *testing.T, o convert.Options, text string) mapping.Mapping 
 	return m
 }
 
-// A plain log gets the right answer, whatever columns it has besides. With a twist, the answer may also be undecided
-// or a question, and is right once the twist is explained. A saved mapping changes no answer.
+// describesActors reports whether a column of noise has a fixed value for each actor. Only the user knows that it names
+// no shard, which would explain a failure.
+func describesActors(column string) bool {
+	return slices.Contains([]string{"region", "zone", "pid"}, column)
+}
+
+// A plain log gets the right answer, unless a column such as attempt happens to look like a key or a status. With a twist,
+// the answer may also be undecided or a question. It is right once the columns and the twist are explained. A saved mapping changes no answer.
 func TestGeneratedLogsGetNoWrongAnswer(t *testing.T) {
 	needs.Declare(t, needs.Slow)
 	for _, kind := range logKinds {
@@ -65,7 +72,9 @@ func TestGeneratedLogsGetNoWrongAnswer(t *testing.T) {
 					random := rand.New(rand.NewPCG(seed, 135))
 					isWrong := seed%2 == 0
 					log := kind.simulate(random, twist, isWrong)
+					columns := len(log.columns)
 					log.addNoise(random)
+					noise := mapping.Ignoring(log.columns[columns:]...)
 					text := log.save(random)
 					right := Answer(either(isWrong, string(fails), string(passes)))
 					expect := func(what string, o convert.Options, allowed ...Answer) Answer {
@@ -79,12 +88,17 @@ func TestGeneratedLogsGetNoWrongAnswer(t *testing.T) {
 					if twist != "" {
 						allowed = append(allowed, undecided, asksUser)
 					}
+					if slices.Contains(noise.Ignore, "attempt") || (isWrong && slices.ContainsFunc(noise.Ignore, describesActors)) {
+						allowed = append(allowed, asksUser)
+					}
 					got := expect("without flags", convert.Options{}, allowed...)
 					expect("strict", convert.Options{Strict: true}, right, undecided, asksUser)
-					if log.explanation.IsSet() {
-						expect("explained", convert.Options{Mapping: log.explanation}, right)
+					// Unlike a file, a flag must have an effect, and a healthy log lacks the word for a complaint.
+					hasIdleWord := twist == "status" && !isWrong
+					if (twist == "" || log.explanation.IsSet()) && !hasIdleWord {
+						expect("explained", convert.Options{Settings: plan.Settings{Mapping: log.explanation.With(noise)}}, right)
 					}
-					expect("with the saved mapping", convert.Options{Mapping: savedMapping(t, convert.Options{}, text)}, got)
+					expect("with the saved mapping", convert.Options{Settings: plan.Settings{Mapping: savedMapping(t, convert.Options{}, text)}}, got)
 				}
 			})
 		}

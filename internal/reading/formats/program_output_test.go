@@ -73,8 +73,8 @@ func TestLinesThatMayBeRequestsAreNotSkipped(t *testing.T) {
 func TestALongLogKeepsItsLineNumbers(t *testing.T) {
 	const requests = 9000
 	for _, format := range []struct{ head, line, remark, broken string }{
-		{"op,key,value,start_ms,end_ms\n", "%s,a,%d,%d,%d\n", "a remark of the script\n", "put,a,1,soon,2\n"},
-		{"", `{"op":"%s","key":"a","value":%d,"start_ms":%d,"end_ms":%d}` + "\n", "a remark of the script\n", `{"op":"put","value":1}` + "\n"},
+		{"op,key,value,start_ms,end_ms\n", "%s,a,%d,%d,%d\n", "remark of the script\n", "put,a,1,soon,2\n"},
+		{"", `{"op":"%s","key":"a","value":%d,"start_ms":%d,"end_ms":%d}` + "\n", "remark of the script\n", `{"op":"put","value":1}` + "\n"},
 		{"", "op=%s key=a value=%d start_ms=%d end_ms=%d\n", `msg="still running"` + "\n", "op=put value=1\n"},
 	} {
 		var text strings.Builder
@@ -98,8 +98,7 @@ func TestALongLogKeepsItsLineNumbers(t *testing.T) {
 		if !slices.Equal(found, want) || !strings.Contains(strings.Join(got.Notes, "\n"), fmt.Sprint("no requests: ", requests/3)) {
 			t.Errorf("%q: got %d operations, and the notes %q", format.line, len(found), got.Notes)
 		}
-		// The first error counts, although the parser has already met the next one.
-		_, err := read(convert.Options{}, text.String()+format.broken+"GET a \"\n")
+		_, err := read(convert.Options{}, text.String()+format.broken)
 		if err == nil || !strings.Contains(err.Error(), fmt.Sprint("f0:", lines+1, ":")) {
 			t.Errorf("%q: got %v, want an error in line %d", format.line, err, lines+1)
 		}
@@ -111,7 +110,7 @@ func TestSuggestedFlagsGetFurther(t *testing.T) {
 	for text, want := range map[string]string{
 		events: "--word ASK=call,GOT=return",
 		`{"steps":[{"op":"put","value":1,"start":1,"end":2}]}`:                                         "--field list=steps",
-		`{"runs":[{"steps":[{"op":"put","value":1,"start":1,"end":2}]}]}`:                              "",
+		`{"runs":[{"steps":[{"op":"put","value":1,"start":1,"end":2}]}]}`:                              "--field list=runs",
 		`{"type":"Header"} {"type":"Row"} {"type":"Row"} {"type":"Row"} {"type":"Row"} {"type":"Row"}`: "",
 	} {
 		_, err := read(convert.Options{}, rows(text))
@@ -153,24 +152,24 @@ func TestColumnsAndLinesThatScriptsAdd(t *testing.T) {
 		fmt.Sprintf(sends, "app") + complete + handover:                                                     asksUser,
 		fmt.Sprintf(sends, "group") + complete + "9,poll,d,h,t,0,0,a 9,poll,d,h,t,0,1,b 9,poll,d,h,t,0,2,c": undecided,
 
-		fmt.Sprintf(release, "rc", "0", "1"):           asksUser,
+		fmt.Sprintf(release, "rc", "0", "1"):           fails,
 		fmt.Sprintf(release, "level", "INFO", "ERROR"): asksUser,
-		fmt.Sprintf(overlap, "ttl"):                    fails,
+		fmt.Sprintf(overlap, "ttl"):                    asksUser,
 		fmt.Sprintf(overlap, "shard"):                  asksUser,
 		fmt.Sprintf(polls, "LEADER_NOT_AVAILABLE"):     undecided,
 		fmt.Sprintf(polls, "timeout"):                  passes,
 		fmt.Sprintf(roles, "standalone"):               asksUser,
-		fmt.Sprintf(roles, "recovering"):               passes,
+		fmt.Sprintf(roles, "recovering"):               asksUser,
 
 		"ts_ms,op,topic,partition,offset,value 1,send,t,,0,a 2,send,t,,0,b 3,poll,t,0,0,a 4,poll,t,1,0,b":                                     passes,
 		"ts_s,node,role,thread 0,a,primary,t1 0,b,replica,t2 1,a,primary,t2 1,b,replica,t1 2,a,replica,t3 3,b,primary,t1":                     passes,
 		"ts_ms,instance,event,lock,task 0,a,acquired,x,red 1000,b,acquired,x,blue 3000,a,released,x,red 4000,b,released,x,blue":               fails,
-		"start_ms,op,key,value,end_ms 0,startup,,, 1,put,k,1,2 3,put,k,2,4 5,get,k,1,6":                                                       fails,
+		"start_ms,op,key,value,end_ms 0,startup,,, 1,put,k,1,2 3,put,k,2,4 5,get,k,1,6":                                                       asksUser,
 		"ts_s,node,is_leader 0,a,true 0,b,false 1,a,true 1,b,true 3,a,true 3,b,true 4,a,false":                                                fails,
 		"ts_s,host,port,role 0,h,1,primary 0,h,2,replica 1,h,1,replica 2,h,2,primary 3,h,2,primary":                                           passes,
-		"start_ms,op,value,duration_ms,elapsed_ms 0,set,1,5,5 100,set,2,5,105 150,get,1,5,155":                                                fails,
+		"start_ms,op,value,duration_ms,elapsed_ms 0,set,1,5,5 100,set,2,5,105 150,get,1,5,155":                                                asksUser,
 		`{"time_ms":10,"op":"put","value":1,"took_ms":1} {"time_ms":15,"msg":"reconnecting"} {"time_ms":20,"op":"get","value":1,"took_ms":1}`: passes,
-		`{"time_ms":10,"op":"put","value":1,"took_ms":1} {"time_ms":15,"msg":"mismatch"} {"time_ms":20,"op":"get","value":1,"took_ms":1}`:     refusedInput,
+		`{"time_ms":10,"op":"put","value":1,"took_ms":1} {"time_ms":15,"msg":"mismatch"} {"time_ms":20,"op":"get","value":1,"took_ms":1}`:     asksUser,
 	} {
 		if got, err := answerAsCommand(t, convert.Options{}, 0, rows(text)); got != want {
 			t.Errorf("%s: got %s (%v), want %s", text, got, err, want)

@@ -4,69 +4,65 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"strings"
+	"slices"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
-	"github.com/stalemate-io/stalemate/internal/reading/infer/suspects"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// A reading of a history is one choice for each of its questions. An answer counts only if all
-// readings give it that the values support.
+// A reading of a history is one choice for each of its questions. An answer counts only if the other readings give it too.
 
 // IsDoubtful reports whether an error says that an answer depends on the reading.
-func IsDoubtful(err error) bool {
-	bad, ok := errors.AsType[*histories.InputError](err)
-	return ok && bad.Code == histories.CodeDoubtful
+func IsDoubtful(err error) bool { return convert.IsDoubtful(err) }
+
+// hasTriedEnough reports whether no further combinations of choices are tried. A short history is quick to check, and
+// says less about its fields, so it gets more.
+func (s *readingSearch) hasTriedEnough() bool {
+	const minReadings, maxReadings, maxOperationsInAll = 32, 200, 20_000
+	return len(s.tried) >= max(minReadings, min(maxReadings, maxOperationsInAll/(1+len(s.first.History.Operations))))
 }
 
-// maxReadings limits how often one history is read and checked for supported choices, and separately
-// for unsupported choices.
-const maxReadings = 32
-
-// An Agreement is what remains to be said about an answer that all supported readings give.
+// An Agreement is what remains to be said about an answer that all readings give.
 type Agreement struct {
 	// Note says how many readings these are. It is "" if there is only one.
 	Note string
-	// Assumptions has a sentence for each question whose unsupported choices give another answer, or may do so.
-	Assumptions []string
 	// Dispute is nil unless some of the readings lag and others are divergent.
 	Dispute *Dispute
 }
 
-// Confirm checks the other readings. first is the answer for r.History. If a supported reading gives
-// another answer, the error names the flags which select a reading.
+// Confirm checks the other readings: first each choice alone, and then combinations. first is the answer for r.History.
+// If a reading gives another answer, the error shows all open points with their flags.
 func (r Result) Confirm(first Judgement, judge Judge) (Agreement, error) {
-	search := readingSearch{first: r, answer: cmp.Or(first.Answer, refusedInput), class: first.Class, judge: judge, tried: 1, agreed: 1}
-	queue := []branch{{questions: r.Questions}}
-	for i := 0; i < len(queue); i++ {
-		more, err := search.tryOtherChoices(queue[i])
-		if bad, ok := errors.AsType[*histories.InputError](err); ok && r.Recipe != "" {
-			bad.Message = r.Recipe + "\nWithout that, " + bad.Message
-		}
+	s := readingSearch{first: r, answer: cmp.Or(first.Answer, refusedInput), class: first.Class, judge: judge, tried: map[string]Answer{}}
+	s.branches = []branch{{questions: r.Questions}}
+	for i := 0; len(s.branches) > 0 && !s.hasTriedEnough(); i++ {
+		next := s.branches[0]
+		s.branches = s.branches[1:]
+		points, differs, err := s.tryOtherChoices(next, i > 0)
 		if err != nil {
 			return Agreement{}, err
 		}
-		queue = append(queue, more...)
+		if differs {
+			return Agreement{}, r.Screen.Ask("the answer depends on how the file is read; choose an interpretation with its flag", points)
+		}
 	}
-	agreement := Agreement{Assumptions: describeAssumptions(search.assumed), Dispute: search.dispute}
-	if search.agreed > 1 && search.dispute == nil {
-		agreement.Note = fmt.Sprintf("there are %d ways to interpret the file, and all give this answer; --explain-input shows what is open", search.agreed)
+	agreement := Agreement{Dispute: s.dispute}
+	if s.agreeing > 0 && s.dispute == nil {
+		agreement.Note = fmt.Sprintf("there are %d ways to interpret the file, and all give this answer; --explain-input shows what is open", 1+s.agreeing)
 	}
 	return agreement, nil
 }
 
-// A branch is a reading that gave the first answer, and the questions that it left open.
+// A branch is a reading that did not contradict the first answer, and the questions that it left open.
 type branch struct {
-	chosen        mapping.Mapping // all choices so far
-	departing     mapping.Mapping // only the choices that are not the first of their question
-	isUnsupported bool            // one of the choices is unsupported
-	questions     []*mapping.Question
-	// These are set when it has been checked. The queue does not keep them, since a history is large.
-	reading Reading
-	class   verdicts.Class
+	chosen    mapping.Mapping // the choices that are not the first of their question
+	questions []*mapping.Question
+	// isFarFetched is set if some choice is not plausible. A further one can then break almost any history, so it counts
+	// only as an excuse.
+	isFarFetched bool
 }
 
 type readingSearch struct {
@@ -74,165 +70,125 @@ type readingSearch struct {
 	answer Answer
 	class  verdicts.Class // of the first reading
 	judge  Judge
-	// tried and agreed count supported readings.
-	tried, agreed, triedUnsupported int
-	assumed                         []assumption
-	dispute                         *Dispute
+	// tried has the answers of the other readings, by their flags. An answer is "" if it does not count.
+	tried map[string]Answer
+	// branches are those whose other choices are still to be tried.
+	branches []branch
+	// agreeing counts the other readings that give the first answer.
+	agreeing int
+	dispute  *Dispute
 }
 
-// tryOtherChoices tries the other choices of each question of a branch. While it varies one
-// question, the earlier questions keep their first choice, and the later questions stay open. So
-// every combination is tried once.
-func (s *readingSearch) tryOtherChoices(b branch) (agreeing []branch, err error) {
+// tryOtherChoices tries each other choice of each question of a branch. It returns the questions that have several
+// answers that count, beginning with those whose answers differ.
+func (s *readingSearch) tryOtherChoices(b branch, isCombination bool) (points []convert.OpenPoint, differs bool, err error) {
+	var decisive, others []convert.OpenPoint
 	for _, q := range b.questions {
-		if q.IsDoubt() {
-			continue
+		if isCombination && s.hasTriedEnough() {
+			break
 		}
-		answers := []Answer{s.answer}
-		differs := false
+		point := convert.OpenPoint{Question: q, Answers: []string{string(s.answer)}, Beside: b.chosen}
 		for _, c := range q.Choices[1:] {
-			next := branch{chosen: b.chosen.With(c.Mapping), departing: b.departing.With(c.Mapping), isUnsupported: b.isUnsupported}
-			answer, err := s.tryBranch(&next, c)
+			if b.isFarFetched && c.Support != mapping.Doubt {
+				c.Support = mapping.Excuse
+			}
+			answer, err := s.answerFor(b, q, c)
 			if err != nil {
-				return nil, err
+				return nil, false, err
 			}
-			switch {
-			case answer == "":
-			case answer == s.answer:
-				agreeing = append(agreeing, branch{chosen: next.chosen, departing: next.departing, isUnsupported: next.isUnsupported, questions: next.questions})
-			case next.isUnsupported && !(s.first.IsStrict && s.answer == passes):
-				s.addAssumption(q, c, answer, next.departing)
-				answer = ""
-			default:
-				differs = true
-			}
-			if answer == s.answer && !next.isUnsupported {
-				s.agreed++
-				s.compareClasses(q, c, b, next)
-			}
-			answers = append(answers, answer)
+			point.Answers = append(point.Answers, string(answer))
 		}
-		if differs {
-			return nil, ambiguityError(q, answers, b.departing)
+		counted := xslices.Filter(point.Answers, func(answer string) bool { return answer != "" })
+		if len(slices.Compact(slices.Clone(counted))) > 1 {
+			decisive = append(decisive, point)
+		} else if len(counted) > 1 {
+			others = append(others, point)
 		}
-		b.chosen = b.chosen.With(q.Choices[0].Mapping)
 	}
-	return agreeing, nil
+	return slices.Concat(decisive, others), len(decisive) > 0, nil
 }
 
-// tryBranch returns the answer for a branch, and completes the branch. The answer is "" if the branch is ruled out.
-func (s *readingSearch) tryBranch(b *branch, c mapping.Choice) (Answer, error) {
-	passed := s.answer == passes
+// answerFor returns the answer for a branch with a further choice, or "" if that does not count.
+func (s *readingSearch) answerFor(parent branch, q *mapping.Question, c mapping.Choice) (Answer, error) {
+	chosen := parent.chosen.With(c.Mapping)
+	slices.Sort(chosen.Ignore)
+	flags := chosen.FormatFlags()
+	if answer, isKnown := s.tried[flags]; isKnown || !s.mayMatter(c) {
+		return answer, nil
+	}
+	got, judged, err := s.readAndJudge(chosen)
+	if err != nil {
+		return "", err
+	}
+	next := branch{chosen: chosen, questions: got.Questions, isFarFetched: c.Support != mapping.Plausible}
+	if !counts(c.Support, judged.Answer) {
+		// The choice may count together with another one, as a lease does with the right unit.
+		s.addBranch(next, c)
+		s.tried[flags] = ""
+		return "", nil
+	}
+	s.tried[flags] = judged.Answer
+	if judged.Answer == s.answer {
+		s.agreeing++
+		s.addBranch(next, c)
+		s.compareClasses(q, c, parent, got.reading(), judged.Class)
+	}
+	return judged.Answer, nil
+}
+
+// addBranch queues a branch. One whose last choice gives a role comes first, since a log may need several of these.
+func (s *readingSearch) addBranch(b branch, last mapping.Choice) {
+	if len(last.Fields) > 0 {
+		s.branches = slices.Insert(s.branches, 0, b)
+		return
+	}
+	s.branches = append(s.branches, b)
+}
+
+func (s *readingSearch) readAndJudge(chosen mapping.Mapping) (Result, Judgement, error) {
+	got, err := s.first.Again(chosen)
+	if bad, isUnfit := errors.AsType[*histories.InputError](err); isUnfit {
+		if bad.Code == histories.CodeMissingPart && s.answer == fails {
+			return Result{}, Judgement{Answer: damagedLine}, nil
+		}
+		return Result{}, Judgement{Answer: refusedInput}, nil
+	}
+	if err != nil {
+		return Result{}, Judgement{}, err
+	}
+	judged, err := s.judge(Result{got}.reading())
+	judged.Answer = cmp.Or(judged.Answer, refusedInput)
+	if err != nil || judged.Answer != fails {
+		return Result{got}, judged, err
+	}
+	isUnproven, err := Result{got}.isUnproven(s.judge)
+	if isUnproven {
+		judged.Answer = unproven
+	}
+	return Result{got}, judged, err
+}
+
+// mayMatter reports whether a choice could change the first answer.
+func (s *readingSearch) mayMatter(c mapping.Choice) bool {
+	if c.Support == mapping.Doubt { // see ReadDoubt
+		return false
+	}
 	// Who made an operation does not matter for linearizability. But in a log of locks, for example, it
 	// decides which operations there are.
-	isAboutSessions := (c.Fields["node"] != "" || c.Fields["process"] != "") && !s.first.IsTranslated()
-	if ((c.Support == mapping.Excuse || c.Support == mapping.UnlikelyExcuse) && passed) || (isAboutSessions && s.class == verdicts.ClassLinearizable && passed) {
-		return "", nil
-	}
-	b.isUnsupported = b.isUnsupported || c.Support >= mapping.UnlikelyExcuse || (c.Support == mapping.WeakExcuse && passed) || s.isRefutedEarly(b, c)
-	if b.isUnsupported && !s.mayTryUnsupported() {
-		return notTried, nil
-	}
-	if s.first.Again == nil {
-		return "", s.first.refuseAll("the input cannot be read a second time")
-	}
-	got, err := s.first.Again(b.chosen, convert.WholeFiles)
-	_, isUnfit := errors.AsType[*histories.InputError](err)
-	if err != nil && !isUnfit {
-		return "", err
-	}
-	b.isUnsupported = b.isUnsupported || (!isUnfit && c.IsRefuted != nil && c.IsRefuted(s.first.History, got.History))
-	switch {
-	case b.isUnsupported && !s.mayTryUnsupported():
-		return notTried, nil
-	case b.isUnsupported:
-		s.triedUnsupported++
-	case s.tried == maxReadings && s.answer == refusedInput: // that error says more than the questions would
-		return "", nil
-	case s.tried == maxReadings:
-		return "", s.first.refuseAll(fmt.Sprintf("there are more than %d ways to interpret the file", maxReadings))
+	isAboutSessions := c.Fields["node"]+c.Fields["process"] != "" && !s.first.IsTranslated()
+	cannotBreakPass := c.Support == mapping.Excuse || (isAboutSessions && s.class == verdicts.ClassLinearizable)
+	return s.answer != passes || !cannotBreakPass
+}
+
+// counts reports whether the answer for a choice counts.
+func counts(support mapping.Support, answer Answer) bool {
+	excuses := answer == passes || answer == unproven || answer == damagedLine
+	switch support {
+	case mapping.Possible:
+		return excuses || answer == fails
+	case mapping.Excuse:
+		return excuses
 	default:
-		s.tried++
+		return true
 	}
-	if isUnfit {
-		return answerIfUnfit(c), nil
-	}
-	b.questions = got.Questions
-	b.reading = Result{got}.reading()
-	judged, err := s.judge(b.reading)
-	b.class = judged.Class
-	if judged.Answer == nothingChecked && c.Fields["key"] != "" { // a true key does not separate all operations
-		return "", err
-	}
-	return cmp.Or(judged.Answer, answerIfUnfit(c)), err
-}
-
-// isLong reports whether a history is so long that it is read again only if the answer may depend on that.
-func (s *readingSearch) isLong() bool { return len(s.first.History.Operations) > convert.SampleSize }
-
-func (s *readingSearch) mayTryUnsupported() bool {
-	isAffordable := !s.isLong() || (s.first.IsStrict && s.answer == passes)
-	return isAffordable && s.first.Again != nil && s.triedUnsupported < maxReadings
-}
-
-// isRefutedEarly reports whether the beginning of a long history refutes a choice. If the rows are not in
-// the order of time, the beginning lacks the writes that its reads saw, and cannot refute a key.
-func (s *readingSearch) isRefutedEarly(b *branch, c mapping.Choice) bool {
-	if c.IsRefuted == nil || !s.isLong() || s.first.Again == nil {
-		return false
-	}
-	first, firstErr := s.first.Again(mapping.Mapping{}, convert.SampleSize)
-	this, err := s.first.Again(b.chosen, convert.SampleSize)
-	if firstErr != nil || err != nil {
-		return false
-	}
-	stale, unwritten := suspects.CountSuspiciousReads(first.History)
-	makesSense := stale+unwritten <= convert.SampleSize/50
-	return (makesSense || c.Fields["key"] == "") && c.IsRefuted(first.History, this.History)
-}
-
-// answerIfUnfit returns the answer for a choice with which a history cannot be read or checked. That rules a
-// key out. An outcome may well be right even so, and the user has to look at the error.
-func answerIfUnfit(c mapping.Choice) Answer {
-	if c.MayNotFit {
-		return ""
-	}
-	return refusedInput
-}
-
-// ambiguityError returns the error for a question whose choices have different answers. Choices without an
-// answer are left out. beside are the other choices that lead to this difference.
-func ambiguityError(q *mapping.Question, answers []Answer, beside mapping.Mapping) error {
-	var text strings.Builder
-	fmt.Fprintf(&text, "%s, and the answer depends on that; choose an interpretation with its flag", q.Text)
-	writeExample(q, &text)
-	for i, c := range q.Choices {
-		if answers[i] != "" {
-			fmt.Fprintf(&text, "\n  %s if %s:\n    %s", answers[i], c.Text, beside.With(c.Mapping).FormatFlags())
-		}
-	}
-	return &histories.InputError{File: q.Example.File, Line: q.Example.Line, Message: text.String(), Code: histories.CodeDoubtful}
-}
-
-func writeExample(q *mapping.Question, text *strings.Builder) {
-	if len(q.Example.Fields) > 0 {
-		fmt.Fprintf(text, "\n  the record: %s", q.Example)
-	}
-}
-
-// refuseAll returns an error that lists the questions, without any answers.
-func (r Result) refuseAll(why string) error {
-	const maxQuestionsInMessage = 5
-	var text strings.Builder
-	fmt.Fprintf(&text, "%s; settle these questions with their flags, or see --explain-input", why)
-	open := mapping.OpenQuestions(r.Questions)
-	for _, q := range open[:min(len(open), maxQuestionsInMessage)] {
-		fmt.Fprintf(&text, "\n%s", q.Text)
-		writeExample(q, &text)
-		for _, c := range q.Choices {
-			fmt.Fprintf(&text, "\n  if %s:\n    %s", c.Text, c.FormatFlags())
-		}
-	}
-	first := open[0].Example
-	return &histories.InputError{File: first.File, Line: first.Line, Message: text.String(), Code: histories.CodeDoubtful}
 }

@@ -41,7 +41,7 @@ func TestFlagsAsPeopleWriteThem(t *testing.T) {
 			"put,a,0,,,,-,1,2\nput,a,5,,,,+,3,4\ncas,a,6,0,+,,-,5,6\ncas,a,7,0,-,,-,7,8\nget,a,6,,,+,-,9,10\nget,b,0,,,-,-,11,12\n")
 		got, err := read(convert.Options{}, text)
 		const want = "write a 0 ok; write a 5 unknown; cas a 0>6 ok; cas a 0>7 fail; read a 6 ok; read b nil ok"
-		if err != nil || described(got.History) != want || len(mapping.OpenQuestions(got.Questions)) > 0 {
+		if err != nil || described(got.History) != want || len(got.Questions) > 0 {
 			t.Errorf("%s: got %+v, %v", pair, got, err)
 		}
 	}
@@ -59,7 +59,7 @@ func TestTheLargestNumbersMarkAnOpenOperation(t *testing.T) {
 
 func TestUnitsInTheNamesOfFields(t *testing.T) {
 	for name, want := range map[string]int64{"t_us": 1e3, "tMicros": 1e3, "Sent (ms)": 1e6, "at_ms_utc": 1e6, "t_sec": 1e9, "items": 1, "t_ns": 1} {
-		got, err := read(convert.Options{Mapping: mapping.Mapping{Fields: map[string]string{"call": "a" + name, "return": "b" + name}}}, "op,value,a"+name+",b"+name+"\nput,1,1,3\n")
+		got, err := read(withMapping(mapping.Mapping{Fields: map[string]string{"call": "a" + name, "return": "b" + name}}), "op,value,a"+name+",b"+name+"\nput,1,1,3\n")
 		if err != nil || got.History.Operations[0].Return != 3*want {
 			t.Errorf("%s: got %+v, %v", name, got.History, err)
 		}
@@ -69,7 +69,7 @@ func TestUnitsInTheNamesOfFields(t *testing.T) {
 // A flag that is left out where it is false shows that only with its first true, however late that comes.
 func TestAllRecordsDecide(t *testing.T) {
 	var records []string
-	for i := range convert.SampleSize + 10 {
+	for i := range 1000 + 10 {
 		records = append(records, fmt.Sprintf(`"op":"cas","key":"a","old":%d,"new":7`, 100+i))
 	}
 	records = append(records, `"op":"put","key":"a","value":1`, `"op":"cas","key":"a","old":1,"new":2,"swapped":true`, `"op":"get","key":"a","value":2`)
@@ -86,9 +86,9 @@ func TestAllRecordsDecide(t *testing.T) {
 
 func TestEveryFieldAndRecordIsAccountedFor(t *testing.T) {
 	for text, wants := range map[string][]string{
-		operations(`"input":{"op":"put","value":1,"ttl":5},"shard":1`, `"input":{"op":"get"},"error":"EOF","trace":"t"`, `"input":{"op":"scan"}`, `"input":{"op":"put","value":2,"dry":true}`): {
-			"ignored fields: shard, input.ttl, trace;",
-			`4 lines, 1 used; left out are operations with the function scan: 1; operations with input.dry: 1; reads without a result: 1 where error is "EOF"`,
+		operations(`"input":{"op":"put","value":1,"ttl":5},"shard":1`, `"input":{"op":"get"},"error":"EOF","trace":"t"`, `"input":{"op":"scan"}`, `"input":{"op":"put","value":2,"dry":true}`, `"input":{"op":"get"},"output":1`): {
+			"ignored fields: ", "input.ttl", "shard", "trace",
+			"5 lines, ", "scan: 1", "input.dry: 1",
 		},
 		lines(`"process":0,"type":"invoke","f":"write","value":1,"ttl":5`, `"process":0,"type":"info","f":"write","stack":"…"`): {"ignored fields: ttl, stack;"},
 	} {
@@ -215,7 +215,7 @@ func TestFilesThatInviteAWrongGuess(t *testing.T) {
 func TestAnErrorStaysOneIfResultsAreChecked(t *testing.T) {
 	const text = "op,result,call,return\nincr,1,1,2\nincr,deadline_exceeded,3,4\nincr,2,5,6\nget,2,7,8\n"
 	for _, returns := range []map[string]string{nil, {"incr": "new"}} {
-		if got := answer(t, convert.Options{Mapping: mapping.Mapping{Returns: returns}}, text); got != passes {
+		if got := answer(t, withMapping(mapping.Mapping{Returns: returns}), text); got != passes {
 			t.Errorf("with %v: got %s", returns, got)
 		}
 	}

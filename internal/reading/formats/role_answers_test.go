@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/plan"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
@@ -55,7 +56,7 @@ func TestTermsThatAnswersImply(t *testing.T) {
 		"a much later catching up":  {failover + "a leader write y 1; b leader write x 3; b leader write x 4; a leader read x 4", "a b a", "holds", "violated answer-order"},
 		"a forwarded write is none": {"a leader write x 1; c follower write y 1; b leader write x 2; a leader read y 1", "a b", "holds", "violated answer-order"},
 	} {
-		v := checkRead(t, convert.Options{Mapping: mapping.Mapping{LeaderPer: mapping.LeaderPerCluster}}, roleLog(test.steps))
+		v := checkRead(t, convert.Options{Settings: plan.Settings{Mapping: mapping.Mapping{LeaderPer: mapping.LeaderPerCluster}}}, roleLog(test.steps))
 		var leaders []string
 		for _, term := range v.Leaders {
 			leaders = append(leaders, term.Node)
@@ -116,7 +117,7 @@ func TestNodesThatLeadDifferentKeys(t *testing.T) {
 		"a leader write x 1; b leader write y 1; a leader write x 2; b leader write y 2": false,
 		"a leader write x 1; b leader write y 1; a follower read y 1; a leader read x 1": false,
 	} {
-		if got := mustRead(t, convert.Options{}, roleLog(steps)); len(mapping.OpenQuestions(got.Questions)) > 0 != isOpen {
+		if got := mustRead(t, convert.Options{}, roleLog(steps)); len(got.Questions) > 0 != isOpen {
 			t.Errorf("%s: got the questions %+v", steps, got.Questions)
 		}
 	}

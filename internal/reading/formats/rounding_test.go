@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
-	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
+	"github.com/stalemate-io/stalemate/internal/reading/timeline"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
@@ -116,8 +116,9 @@ func TestRoundedLogsNeverFailFalsely(t *testing.T) {
 		stale := append(healthy,
 			trueOperation{client: 0, isWrite: true, value: 99, start: 100 * time.Second, end: 100*time.Second + took},
 			trueOperation{client: 1, value: 1, start: 110 * time.Second, end: 110*time.Second + took})
-		if texts := formatFiles(stale); answer(t, convert.Options{}, texts...) != fails {
-			t.Fatalf("seed %d: a read that is 10 s stale does not fail:\n%s", seed, texts)
+		texts := formatFiles(stale)
+		if got, err := answerAsCommand(t, convert.Options{}, 0, texts...); got != fails {
+			t.Fatalf("seed %d: a read that is 10 s stale gets %s (%v):\n%s", seed, got, err, texts)
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/plan"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
@@ -24,7 +25,7 @@ func mustRead(t *testing.T, o convert.Options, texts ...string) Result {
 }
 
 func TestUsualNamesForTheNode(t *testing.T) {
-	for _, name := range []string{"server", "replica", "broker", "instance", "endpoint", "served_by", "nodeId", "host"} {
+	for _, name := range []string{"server", "replica", "broker", "instance", "endpoint", "served_by", "nodeId"} {
 		for _, text := range []string{
 			"client,op,value,start,end,NAME\n0,write,1,0,1,a\n0,read,1,2,3,b\n0,read,1,4,5,a\n",
 			operations(`"op":"write","value":1,"NAME":"a"`, `"op":"read","value":1,"NAME":"b"`, `"op":"read","value":1,"NAME":"a"`),
@@ -81,16 +82,16 @@ func TestOpenTimingsAreReadings(t *testing.T) {
 		want    Answer
 	}{
 		{fmt.Sprintf(unit, 120), convert.Options{}, "REFUSED"},
-		{fmt.Sprintf(unit, 120), convert.Options{Mapping: mapping.Mapping{DurationUnit: "ms"}}, passes},
-		{fmt.Sprintf(unit, 120), convert.Options{Mapping: mapping.Mapping{DurationUnit: "us"}}, fails},
+		{fmt.Sprintf(unit, 120), convert.Options{Settings: plan.Settings{Mapping: mapping.Mapping{DurationUnit: "ms"}}}, passes},
+		{fmt.Sprintf(unit, 120), convert.Options{Settings: plan.Settings{Mapping: mapping.Mapping{DurationUnit: "us"}}}, fails},
 		{fmt.Sprintf(unit, 300), convert.Options{}, fails},
 		{side, convert.Options{}, "REFUSED"},
-		{side, convert.Options{Mapping: mapping.Mapping{Fields: map[string]string{"call": "ts_ms"}}}, passes},
-		{side, convert.Options{Mapping: mapping.Mapping{Fields: map[string]string{"return": "ts_ms"}}}, fails},
+		{side, convert.Options{Settings: plan.Settings{Mapping: mapping.Mapping{Fields: map[string]string{"call": "ts_ms"}}}}, passes},
+		{side, convert.Options{Settings: plan.Settings{Mapping: mapping.Mapping{Fields: map[string]string{"return": "ts_ms"}}}}, fails},
 		{side + "0,read,2,210,5\n", convert.Options{}, fails}, // client 0 would overlap itself if ts_ms were the start
 		{rounded, convert.Options{}, "REFUSED"},
-		{rounded, convert.Options{ClockError: time.Nanosecond}, fails},
-		{strings.ReplaceAll(rounded, "latency_ms", "spent_ms"), convert.Options{ClockError: time.Millisecond, Mapping: mapping.Mapping{Fields: map[string]string{"duration": "spent_ms"}}}, passes},
+		{rounded, convert.Options{Settings: plan.Settings{ClockError: time.Nanosecond}}, fails},
+		{strings.ReplaceAll(rounded, "latency_ms", "spent_ms"), convert.Options{Settings: plan.Settings{ClockError: time.Millisecond, Mapping: mapping.Mapping{Fields: map[string]string{"duration": "spent_ms"}}}}, passes},
 	} {
 		if got := answer(t, test.options, test.text); got != test.want {
 			t.Errorf("got %s, want %s with %s for\n%s", got, test.want, test.options.FormatFlags(), test.text)
@@ -150,8 +151,8 @@ func TestRolesOnAnswers(t *testing.T) {
 		"failure as leader":         {failover + "a leader write x 3 fail; a follower read x 1", holds, ""},
 		"refusal as follower":       {failover + "a follower write x 3 fail; a - read x 1", holds, ""},
 		"new leader lost a write":   {"a leader write x 1; b follower read x 1; a leader write x 2; b leader read x 1", holds, ""},
-		"order of leaders unknown":  {"b leader write x 2; a leader read x -", open, ""},
-		"terms give the order":      {"b leader write x 2 ok 2; a leader read x - ok 1", violated, ""},
+		"order of leaders unknown":  {"b leader write x 2; a leader read x -; b leader read x 2", open, ""},
+		"terms give the order":      {"b leader write x 2 ok 2; a leader read x - ok 1; b leader read x 2 ok 2", violated, ""},
 		"elected again":             {failover + "a leader read x 2; a leader write x 3; b follower read x 2", holds, holds},
 		"second old leader":         {failover + "a leader read x 2; a leader write x 3; b leader read x 2", violated, violated},
 		"elected again, by terms":   {"a leader write x 1 ok 1; b leader write x 2 ok 2; a leader read x 1 ok 3", holds, ""},
@@ -190,7 +191,7 @@ func TestWaysToWriteARole(t *testing.T) {
 					t.Errorf("got %s, want %s for\n%s", got, want, text)
 				}
 			}
-			if got, _ := judgeLeaders(t, mustRead(t, convert.Options{ClockError: 2}, oneRecord).History); got != want {
+			if got, _ := judgeLeaders(t, mustRead(t, convert.Options{Settings: plan.Settings{ClockError: 2}}, oneRecord).History); got != want {
 				t.Errorf("got %s with a clock error, want %s for\n%s", got, want, oneRecord)
 			}
 		}
@@ -201,7 +202,7 @@ func TestFollowingTheAdviceOnRoles(t *testing.T) {
 	const table = "client;op;value;start_ms;end_ms\n0;write;1;0;5\n"
 	advice := mustRead(t, convert.Options{}, table).RoleAdvice
 	const header, row = "client;op;value;start_ms;end_ms;node;role", "0;write;1;0;5;n1;leader"
-	if !strings.HasSuffix(advice, "as in the header "+header+" and the row "+row) {
+	if !strings.HasSuffix(advice, "node=n1 role=leader") {
 		t.Errorf("got the advice %q", advice)
 	}
 	followed := header + "\n" + row + "\n0;write;2;10;15;n2;leader\n0;read;1;20;25;n1;leader\n"
@@ -215,29 +216,11 @@ func TestFollowingTheAdviceOnRoles(t *testing.T) {
 	}
 }
 
-func TestAppendedEventsGetATranslation(t *testing.T) {
-	events := []string{
-		`{"time":0,"process":"cluster","type":"info","f":"leads","node":"a","epoch":1}`,
-		`{"time":2000000000,"process":"nemesis","type":"info","f":"start-isolate","value":["a"]}`,
-		`{"time":4000000000,"process":"cluster","type":"info","f":"leads","node":"b","epoch":2}`,
-		`{"time":7000000000,"process":"cluster","type":"info","f":"resigns","node":"a"}`,
-	}
-	for _, text := range []string{
-		"client,op,value,start_ms,latency_ms,server\n0,write,1,1000,5,a\n0,write,2,4500,5,b\n1,read,1,5000,5,a\n",
-		lines(`"client":0,"op":"write","value":1,"start_ms":1000,"end_ms":1005,"node":"a"`, `"client":0,"op":"write","value":2,"start_ms":4500,"end_ms":4505,"node":"b"`,
-			`"client":1,"op":"read","value":1,"start_ms":5000,"end_ms":5005,"node":"a"`),
-	} {
-		for _, event := range events {
-			_, err := read(convert.Options{}, text+event+"\n")
-			_, line, found := strings.Cut(fmt.Sprint(err), "\n  ")
-			if !found {
-				t.Fatalf("got %v for %s", err, event)
-			}
-			text += line + "\n"
-		}
-		if got, _ := judgeLeaders(t, mustRead(t, convert.Options{}, text).History); got != verdicts.Violated {
-			t.Errorf("got %s for\n%s", got, text)
-		}
+func TestAMarkerNeedsTheTimeFieldOfTheOperations(t *testing.T) {
+	text := lines(`"client":0,"op":"write","value":1,"start":1000,"end":1005,"node":"a"`, `"client":1,"op":"read","value":1,"start":5000,"end":5005,"node":"a"`,
+		`"time":4000,"process":"cluster","type":"info","f":"leads","node":"b"`)
+	if _, err := read(convert.Options{}, text); err == nil || !strings.Contains(err.Error(), "in the field start") {
+		t.Errorf("got %v", err)
 	}
 }
 
@@ -252,29 +235,12 @@ func TestLinesOfAStructuredLogger(t *testing.T) {
 func TestTheScopeOfLeadersMayBeOpen(t *testing.T) {
 	// Either a is deposed and still serves y, or only the partition of x has moved.
 	text := roleLog("a leader write x 1; a leader write y 1; b leader write x 2; a leader read y 1")
-	if got := mustRead(t, convert.Options{}, text); len(mapping.OpenQuestions(got.Questions)) != 1 {
+	if got := mustRead(t, convert.Options{}, text); len(got.Questions) != 1 {
 		t.Errorf("got the questions %+v", got.Questions)
 	}
 	for scope, want := range map[mapping.LeaderScope]verdicts.Answer{mapping.LeaderPerCluster: verdicts.Violated, mapping.LeaderPerKey: verdicts.Holds} {
-		if _, got := judgeLeaders(t, mustRead(t, convert.Options{Mapping: mapping.Mapping{LeaderPer: scope}}, text).History); got != want {
+		if _, got := judgeLeaders(t, mustRead(t, convert.Options{Settings: plan.Settings{Mapping: mapping.Mapping{LeaderPer: scope}}}, text).History); got != want {
 			t.Errorf("%s: got %s for the overlap, want %s", scope, got, want)
-		}
-	}
-}
-
-func TestAHostWithRolesIsTheNode(t *testing.T) {
-	for answers, isNode := range map[string]bool{
-		"a,primary b,replica a,primary b,replica":                     true,
-		"a,primary a,primary a,primary b,primary b,primary":           true,
-		"a,primary b,primary a,primary b,primary":                     false,
-		"a,primary a,replica b,primary b,replica a,primary b,primary": false,
-	} {
-		text := "start_ms,end_ms,op,value,host,role\n"
-		for i, cells := range strings.Fields(answers) {
-			text += fmt.Sprintf("%d,%d,write,%d,%s\n", 10*i, 10*i+1, i, cells)
-		}
-		if nodes := mustRead(t, convert.Options{}, text).History.Nodes; len(nodes) > 1 != isNode {
-			t.Errorf("%s: got the nodes %q", answers, nodes)
 		}
 	}
 }

@@ -85,8 +85,8 @@ func TestFilesWithoutInvokes(t *testing.T) {
 		{"client,op,value,status 0,put,1,fail 1,get,1,ok", verdicts.Causal, "violated"},
 		{"client,op,value,error 0,put,1,timeout 0,get,, 1,get,1, 1,get,1,", verdicts.Causal, "holds"},
 		{"client,op,value,version 1,get,2,2 2,put,2,2 0,put,1,1 0,get,1,1 3,get,1,1", verdicts.Sequential, "holds"},
-		{"client,op,value,time 0,put,1,5 0,get,,2 ", verdicts.Causal, "f0:3: expected the operations of client 0 in their order"},
-		{"client,op,value,t0,t1 0,put,1,5,6 0,get,,2,3", verdicts.Causal, "--ignore t0,t1"},
+		{"client,op,value,time 0,put,1,5 0,get,1,2 ", verdicts.Causal, "f0:3: expected the operations of client 0 in their order"},
+		{"client,op,value,t0,t1 0,put,1,5,6 0,get,1,2,3 ", verdicts.Causal, "--ignore t0,t1"},
 	} {
 		v, err := checkText(strings.ReplaceAll(c.text, " ", "\n"), c.level)
 		got := fmt.Sprint(err)

@@ -33,14 +33,8 @@ func (m Mapping) FormatFlags() string {
 	for _, s := range m.settings() {
 		add(s.name, []string{s.value})
 	}
-	if m.ChosenClockError != 0 {
-		add("clock-error", []string{strings.Replace(m.ChosenClockError.String(), "µ", "u", 1)})
-	}
 	if !m.ChosenInitial.IsNil() {
 		add("initial", []string{m.ChosenInitial.EDN()})
-	}
-	if m.ChosenOrder != "" {
-		add("order", []string{string(m.ChosenOrder)})
 	}
 	if m.ChosenKeyed != nil {
 		all = append(all, fmt.Sprintf("--keyed=%t", *m.ChosenKeyed))
@@ -52,7 +46,10 @@ type setting struct{ name, value string }
 
 // settings returns the parts of a mapping that are set and have one value.
 func (m Mapping) settings() []setting {
-	all := []setting{{"time-unit", m.TimeUnit}, {"duration-unit", m.DurationUnit}, {"leader-per", string(m.LeaderPer)}, {"offset-reset", string(m.OffsetReset)}}
+	all := []setting{{"time-unit", m.TimeUnit}, {"duration-unit", m.DurationUnit}, {"leader-per", string(m.LeaderPer)}, {"offset-reset", string(m.OffsetReset)}, {"order", string(m.ChosenOrder)}}
+	if m.ChosenClockError != 0 {
+		all = append(all, setting{"clock-error", strings.Replace(m.ChosenClockError.String(), "µ", "u", 1)})
+	}
 	return slices.DeleteFunc(all, func(s setting) bool { return s.value == "" })
 }
 
@@ -128,6 +125,12 @@ func (m Mapping) FlowYAML() (lines []string) {
 	}
 	for _, s := range m.settings() {
 		lines = append(lines, s.name+": "+s.value)
+	}
+	for _, pattern := range m.Patterns {
+		lines = append(lines, "pattern: ["+strconv.Quote(pattern)+"]")
+	}
+	if m.ChosenKeyed != nil {
+		lines = append(lines, fmt.Sprint("keyed: ", *m.ChosenKeyed))
 	}
 	return lines
 }

@@ -58,26 +58,19 @@ type Mapping struct {
 
 	// ChosenInitial is the initial value of the keys. Only a choice has one.
 	ChosenInitial histories.Value `yaml:"-"`
-	// ChosenKeyed is like convert.Options.Keyed. Only a choice has it.
-	ChosenKeyed *bool `yaml:"-"`
-	// ChosenOrder is like convert.Options.Order. Only a choice has it.
-	ChosenOrder Order `yaml:"-"`
-	// ChosenClockError is like convert.Options.ClockError. Only a choice has it.
-	ChosenClockError time.Duration `yaml:"-"`
-	// ConstantLabel is a field that looks like the node but has only one value, for the detection of a layout.
-	ConstantLabel string `yaml:"-"`
-	// IsCollected is set if the lines may come from several programs, each of which numbers its clients.
-	IsCollected bool `yaml:"-"`
-	// KnowsVerbs is set if words such as SELECT are functions of registers. Only InferRegisterWords sets it.
-	KnowsVerbs bool `yaml:"-"`
-	// Consulted receives the keys of the Words that were found. It may be nil.
-	Consulted map[string]bool `yaml:"-"`
+	// ChosenKeyed, ChosenOrder and ChosenClockError are the answers that the flags --keyed, --order and --clock-error give.
+	ChosenKeyed      *bool         `yaml:"keyed,omitempty"`
+	ChosenOrder      Order         `yaml:"order,omitempty"`
+	ChosenClockError time.Duration `yaml:"clock-error,omitempty"`
 }
+
+// MaxClockError is the largest difference between clocks that the user may give.
+const MaxClockError = 24 * time.Hour
 
 // ParseMapping reads a mapping from YAML or JSON. A key may be repeated, like its flag, so that the answer to an
 // open question is one more line.
 func ParseMapping(text []byte) (m Mapping, err error) {
-	const expected = "expected the maps field, function, word and returns, the lists pattern, ignore, skip and ignore-files, and time-unit, duration-unit, leader-per and offset-reset: %w"
+	const expected = "expected the maps field, function, word and returns, the lists pattern, ignore, skip and ignore-files, and time-unit, duration-unit, leader-per, offset-reset, keyed, order and clock-error: %w"
 	text, err = yamltext.Decode(text)
 	if err != nil {
 		return m, err
@@ -144,7 +137,6 @@ func (m Mapping) With(other Mapping) Mapping {
 		TimeUnit: cmp.Or(other.TimeUnit, m.TimeUnit), ChosenInitial: cmp.Or(other.ChosenInitial, m.ChosenInitial), ChosenKeyed: cmp.Or(other.ChosenKeyed, m.ChosenKeyed),
 		ChosenOrder: cmp.Or(other.ChosenOrder, m.ChosenOrder), ChosenClockError: cmp.Or(other.ChosenClockError, m.ChosenClockError),
 		DurationUnit: cmp.Or(other.DurationUnit, m.DurationUnit), LeaderPer: cmp.Or(other.LeaderPer, m.LeaderPer), OffsetReset: cmp.Or(other.OffsetReset, m.OffsetReset),
-		IsCollected: m.IsCollected || other.IsCollected, KnowsVerbs: m.KnowsVerbs || other.KnowsVerbs, ConstantLabel: cmp.Or(other.ConstantLabel, m.ConstantLabel),
 	}
 }
 
@@ -163,11 +155,6 @@ func (m Mapping) CompilePatterns() (all []*regexp.Regexp, err error) {
 	return all, nil
 }
 
-// AllRoles lists the roles that a mapping can give to fields.
-func AllRoles() []string { return slices.Clone(allRoles) }
-
-var allRoles = slices.Sorted(maps.Keys(vocab.Roles))
-
 // Validate returns an error about the first bad pattern, or the first unknown role, meaning or unit.
 func (m Mapping) Validate() error {
 	if _, err := m.CompilePatterns(); err != nil {
@@ -185,14 +172,20 @@ func (m Mapping) Validate() error {
 	if resets := []OffsetReset{ResetToEarliest, ResetToLatest}; m.OffsetReset != "" && !slices.Contains(resets, m.OffsetReset) {
 		return fmt.Errorf("--offset-reset %s: %s", m.OffsetReset, suggest.Among(string(m.OffsetReset), resets))
 	}
+	if orders := []Order{ByFile, ByTime}; m.ChosenOrder != "" && !slices.Contains(orders, m.ChosenOrder) {
+		return fmt.Errorf("order %s: %s", m.ChosenOrder, suggest.Among(string(m.ChosenOrder), orders))
+	}
+	if m.ChosenClockError < 0 || m.ChosenClockError > MaxClockError {
+		return fmt.Errorf("clock-error: expected 0 to 24h, found %v", m.ChosenClockError)
+	}
 	for _, pattern := range m.IgnoreFiles {
 		if _, err := path.Match(pattern, ""); err != nil {
 			return fmt.Errorf("--ignore-files %s: %w", pattern, err)
 		}
 	}
 	for _, role := range slices.Sorted(maps.Keys(m.Fields)) {
-		if vocab.Roles[role] == nil {
-			return fmt.Errorf("--field %s=%s: no role %q; %s", role, m.Fields[role], role, suggest.Listed(role, AllRoles(), "stalemate help fields"))
+		if !slices.Contains(vocab.RoleNames(), role) {
+			return fmt.Errorf("--field %s=%s: no role %q; %s", role, m.Fields[role], role, suggest.Listed(role, vocab.RoleNames(), "stalemate help fields"))
 		}
 	}
 	for _, w := range slices.Sorted(maps.Keys(m.Words)) {
@@ -202,9 +195,36 @@ func (m Mapping) Validate() error {
 		}
 	}
 	for _, f := range slices.Sorted(maps.Keys(m.Returns)) {
-		if choices := vocab.PossibleReturns(m.ModelFunction(histories.String(f))); !slices.Contains(choices, m.Returns[f]) {
+		if choices := vocab.PossibleReturns(vocab.FunctionOf(vocab.Requests, cmp.Or(m.Functions[f], f))); !slices.Contains(choices, m.Returns[f]) {
 			return fmt.Errorf("--returns %s=%s: %s", f, m.Returns[f], suggest.Or(m.Returns[f], choices, "expected "+strings.Join(choices, " or ")+" after the ="))
 		}
 	}
 	return nil
+}
+
+// Without returns a mapping that leaves open all roles, words and settings about which another one says something.
+func (m Mapping) Without(other Mapping) Mapping {
+	rest := m.With(Mapping{})
+	deleteKeys(rest.Fields, other.Fields)
+	deleteKeys(rest.Functions, other.Functions)
+	deleteKeys(rest.Words, other.Words)
+	deleteKeys(rest.Returns, other.Returns)
+	rest.Ignore = slices.DeleteFunc(rest.Ignore, func(name string) bool { return slices.Contains(other.Ignore, name) })
+	rest.TimeUnit = unless(other.TimeUnit, m.TimeUnit)
+	rest.DurationUnit = unless(other.DurationUnit, m.DurationUnit)
+	rest.LeaderPer = unless(other.LeaderPer, m.LeaderPer)
+	rest.OffsetReset = unless(other.OffsetReset, m.OffsetReset)
+	return rest
+}
+
+func deleteKeys(from, keys map[string]string) {
+	maps.DeleteFunc(from, func(key, _ string) bool { return keys[key] != "" })
+}
+
+// unless returns a setting, or "" if another one is set.
+func unless[S ~string](other, setting S) S {
+	if other != "" {
+		return ""
+	}
+	return setting
 }

@@ -1,55 +1,18 @@
 package mapping
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
-	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
 
-// BestNameForRole returns the best name that has a role, or "".
-func (m Mapping) BestNameForRole(role string, names []string) string {
-	return cmp.Or(m.FindAll(role, names)...)
-}
-
-// FindAll returns the names that have a role, the best first.
-func (m Mapping) FindAll(role string, names []string) (all []string) {
-	if patterns, given := m.PatternsForRole(role); given {
-		for _, pattern := range patterns {
-			all = append(all, vocab.FilterNames(names, func(name string) bool { return RelationOf(pattern, name) == Same })...)
-		}
-		return all
+// MayHaveRole reports whether a field has a role by the mapping, or else has a standard name for it.
+func (m Mapping) MayHaveRole(role vocab.Role, name string) bool {
+	if patterns, isGiven := m.PatternsForRole(role.String()); isGiven {
+		return HasRelation(patterns, name, Same)
 	}
-	var ranks []int
-	for _, name := range names {
-		rank := rankAsUsualName(role, name)
-		if rank < 0 || m.AssignsRoleTo(name) || HasRelation(m.Ignore, name, Same|Within) {
-			continue
-		}
-		at, _ := slices.BinarySearch(ranks, rank+1)
-		if name == role { // it comes before its other spellings
-			at, _ = slices.BinarySearch(ranks, rank)
-		}
-		ranks = slices.Insert(ranks, at, rank)
-		all = slices.Insert(all, at, name)
-	}
-	return all
-}
-
-// rankAsUsualName returns the index of a name among the usual ones for a role, or -1. The name of a time may end in its unit.
-func rankAsUsualName(role, name string) int {
-	var buffer [32]byte
-	folded := lexicon.AppendFolded(buffer[:0], vocab.LastPart(name))
-	isTime := role == "time" || role == "call" || role == "return" || role == "duration"
-	return slices.IndexFunc(vocab.Roles[role], func(usual string) bool {
-		if len(folded) < len(usual) || string(folded[:len(usual)]) != usual {
-			return false
-		}
-		unit := folded[len(usual):]
-		return len(unit) == 0 || (isTime && lexicon.Units[string(unit)] != 0)
-	})
+	return vocab.HasStandardName(name, role)
 }
 
 // PatternsForRole returns the fields that the mapping gives a role.

@@ -1,7 +1,5 @@
 package mapping
 
-import "maps"
-
 // A LeaderScope says what a node leads if it answers as leader. The zero value is detected.
 type LeaderScope string
 
@@ -25,16 +23,6 @@ const (
 func (m Mapping) HasRevisions() bool {
 	patterns, _ := m.PatternsForRole("revision")
 	return patterns != nil
-}
-
-// WithRevisionAsVersion returns the mapping by which records are read.
-func (m Mapping) WithRevisionAsVersion() Mapping {
-	m.Fields = maps.Clone(m.Fields)
-	if m.HasRevisions() {
-		m.Fields["version"] = m.Fields["revision"]
-	}
-	delete(m.Fields, "revision")
-	return m
 }
 
 // An OffsetReset says where a consumer without a committed offset begins, as Kafka's auto.offset.reset does.

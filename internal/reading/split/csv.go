@@ -8,125 +8,17 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
-	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
-	"github.com/stalemate-io/stalemate/internal/reading/vocab"
-)
-
-// The limits of a table.
-const (
-	maxTitleLines = 20
-	maxColumns    = 1000
-	maxRowBytes   = 1 << 20
 )
 
 // minCSVBufferBytes is the size below which package csv would put a buffer of its own around ours.
 const minCSVBufferBytes = 4096
-
-// table says where the header of a CSV file is.
-type table struct {
-	comma        rune
-	offset, line int // bytes and lines before it
-}
-
-func (t table) newCSVReader(in io.Reader) *csv.Reader {
-	c := csv.NewReader(in)
-	c.Comma = t.comma
-	c.FieldsPerRecord = -1
-	c.TrimLeadingSpace = t.comma != '\t'
-	c.ReuseRecord = true
-	return c
-}
-
-// findTable looks for a line that names the columns of operations or events.
-func (s Splitter) findTable(head []byte) (t table, ok bool) {
-	if text := bytes.TrimSpace(head); !s.CSV && (s.Format != histories.Auto || len(text) == 0 || bytes.ContainsAny(text[:1], "{[(")) {
-		return t, false
-	}
-	for line := range bytes.Lines(head) {
-		for _, t.comma = range ",;\t|" {
-			if !bytes.ContainsRune(line, t.comma) {
-				continue
-			}
-			names, _ := t.newCSVReader(bytes.NewReader(line)).Read()
-			has := func(role string) bool { return s.Mapping.BestNameForRole(role, names) != "" }
-			hasTime := has("time") || has("call") || has("return") || slices.ContainsFunc(names, func(name string) bool { return vocab.IsCalled(name, vocab.OtherTimeNames...) })
-			hasWords := slices.ContainsFunc(names, func(name string) bool { return vocab.IsCalled(name, vocab.OtherFunctionNames...) })
-			isScriptLog := t.line <= maxTitleLines && hasTime && (has("duration") || has("f") || has("role") || has("leader") || hasWords)
-			if isScriptLog || (has("call") && has("return")) || (has("duration") && has("f")) || (has("process") && (has("type") || has("f"))) {
-				return t, true
-			}
-			if t.line <= maxTitleLines && hasTime && hasColumnOfRoles(t.firstRows(head)) {
-				return t, true
-			}
-		}
-		if t.offset, t.line = t.offset+len(line), t.line+1; t.line > 50*maxTitleLines { // far enough to name the limit
-			break
-		}
-	}
-	return t, false
-}
-
-// firstRows returns the header and some rows of a table, given the beginning of its file.
-func (t table) firstRows(head []byte) (rows [][]string) {
-	const maxRows = 50
-	in := t.newCSVReader(bytes.NewReader(head[t.offset:]))
-	for len(rows) < maxRows {
-		row, err := in.Read()
-		if err != nil {
-			break
-		}
-		rows = append(rows, slices.Clone(row))
-	}
-	return rows
-}
-
-// hasColumnOfRoles reports whether some column below the header has words such as leader and follower.
-func hasColumnOfRoles(rows [][]string) bool {
-	columns := map[int][]histories.Value{}
-	for _, row := range rows[min(1, len(rows)):] {
-		for i, cell := range row {
-			if cell != "" {
-				columns[i] = append(columns[i], histories.String(cell))
-			}
-		}
-	}
-	return slices.ContainsFunc(slices.Collect(maps.Values(columns)), cell.AreRoles)
-}
-
-// columnName matches what a header may plausibly call a column, such as "zk_state" or "Sent (ms)".
-var columnName = regexp.MustCompile(`^[\pL_@][\pL\d_.@ ()/%-]{0,39}$`)
-
-// columnsOfUnknownTable returns the header of a text that is plainly a table, or nil.
-func columnsOfUnknownTable(head []byte) []string {
-	for _, comma := range ",;\t|" {
-		rows := table{comma: comma}.firstRows(head)
-		if len(rows) < 2 || len(rows[0]) < 2 || len(rows[1]) != len(rows[0]) {
-			continue
-		}
-		if !slices.ContainsFunc(rows[0], func(name string) bool { return name != "" && !columnName.MatchString(name) }) {
-			return rows[0]
-		}
-	}
-	return nil
-}
-
-// knownTables ends the error about a table of an unknown kind.
-const knownTables = `These kinds of table can be read:
-  operations         client,op,key,value,start,end (or a duration instead of the end)
-  events             process,type,f,value
-  messages           time,event,topic,partition,offset,value
-  polls of roles     time,node,role
-  polls of leaders   time,node,leader,epoch
-  a lock's log       time,instance,event
-If your columns have other names, give them with --field, such as --field call=begin,return=done,f=verb.
-See docs/reference/file-formats.md`
 
 // rowReader reads the rows of a table. Most are plain, and are split without package csv, which takes several times as long.
 type rowReader struct {
@@ -223,16 +115,29 @@ func (r *rowReader) next() (row []string, line int, err error) {
 	return row, line, nil
 }
 
-// splitRows reads the rows below the header, except empty ones and repeated headers.
-func (s Splitter) splitRows(source Text, text io.Reader, t table, summary *Summary) error {
-	s.Begin(Syntax{Comma: t.comma, IsForeign: true, Note: fmt.Sprintf("CSV with %q between the columns, and the header in line %d", t.comma, t.line+1)})
-	bufferSize := max(len(source.Head()), minCSVBufferBytes)
-	if _, err := io.CopyN(io.Discard, text, int64(t.offset)); err != nil {
-		return err
+func (s Splitter) splitTable(t Text, header table, parser *lineParser) (Summary, error) {
+	note := fmt.Sprintf("CSV with %q between the columns, and the header in line %d", header.comma, header.line+1)
+	s.Begin(Syntax{Comma: header.comma, IsForeign: true, Note: note})
+	if header.line > maxTitleLines && !header.isPrefixed {
+		return Summary{}, t.errorAt(header.line+1, "expected at most %d lines above the header, found %d", maxTitleLines, header.line)
 	}
-	in := &rowReader{table: t, limited: io.LimitedReader{R: text}}
-	in.buffered = bufio.NewReaderSize(&in.limited, bufferSize)
-	in.quoted = t.newCSVReader(in.buffered)
+	summary := Summary{Format: "csv"}
+	lines := &lineCounter{Reader: t.Plaintext}
+	s.Take = lines.watchRecords(s.Take)
+	in := &rowReader{table: header, limited: io.LimitedReader{R: lines, N: 2 * maxRowBytes}}
+	in.buffered = bufio.NewReaderSize(&in.limited, max(len(t.Head()), minCSVBufferBytes))
+	in.quoted = header.newCSVReader(in.buffered)
+	for range header.line {
+		_, _ = in.buffered.ReadString('\n') // the head of the text has these lines
+	}
+	err := s.splitRows(t, in, &lineReader{lineParser: parser, source: t, take: s.Take})
+	lines.noteOpenLine(&summary, s.CutLine)
+	return summary, err
+}
+
+// splitRows reads the header and the rows below it, except empty ones and repeated headers. others reads the lines
+// that are no rows.
+func (s Splitter) splitRows(source Text, in *rowReader, others *lineReader) error {
 	var header, names []string
 	var rec Record
 	for {
@@ -245,8 +150,11 @@ func (s Splitter) splitRows(source Text, text io.Reader, t table, summary *Summa
 				continue
 			}
 		}
-		if fields := in.eventAhead(); fields != nil && header != nil {
-			return &EventInTableError{Record{Line: in.line + 1, Fields: fields}}
+		if text := in.nextOtherLine(len(header)); text != "" && in.line != s.CutLine {
+			if err := others.read(in.line, text); err != nil {
+				return err
+			}
+			continue
 		}
 		row, line, err := in.next()
 		bad, damaged := errors.AsType[*histories.InputError](err)
@@ -263,13 +171,7 @@ func (s Splitter) splitRows(source Text, text io.Reader, t table, summary *Summa
 			return err
 		}
 		cells := len(row)
-		row[0] = strings.TrimPrefix(row[0], "\ufeff")
-		for i, text := range row {
-			row[i] = strings.TrimSpace(text)
-		}
-		for len(row) > 0 && row[len(row)-1] == "" {
-			row = row[:len(row)-1]
-		}
+		row = trimRow(row)
 		switch {
 		case header == nil:
 			header = slices.Clone(row)
@@ -279,61 +181,68 @@ func (s Splitter) splitRows(source Text, text io.Reader, t table, summary *Summa
 			for i, name := range header {
 				names = append(names, cmp.Or(name, fmt.Sprintf("column %d", i+1)))
 			}
-		case len(row) == 0 || slices.Equal(row, header) || (cells < len(header) && strings.HasPrefix(row[0], "#")):
+		case len(row) == 0 || slices.Equal(row, header):
 		case cells == 1 && strings.HasPrefix(row[0], "```"):
 			return source.errorAt(line, "expected a row, found a Markdown code fence; remove the lines with ```")
-		case len(row) == 1 && len(header) > 1 && isRemarkLine([]byte(row[0])):
-			summary.Remarks = append(summary.Remarks, line)
+		case len(row) == 1 && len(header) > 1 && (hasWords(row[0]) || row[0][0] == '#'): // a spreadsheet adds commas to a note
+			err = others.read(line, row[0])
 		case cells < len(header) || len(row) > len(header):
 			return source.errorAt(line, "expected %d columns as in the header, found %d", len(header), cells)
 		default:
-			first := rec.Line == 0
-			rec = Record{Line: line, Fields: rec.Fields[:0]}
-			for i, name := range names {
-				if i < len(row) && row[i] != "" {
-					rec.Fields = append(rec.Fields, histories.Field{Name: name, Value: cell.Parse(row[i])})
-				} else if first { // the first record names all columns
-					rec.Fields = append(rec.Fields, histories.Field{Name: name})
-				}
-			}
-			if err := s.Take(rec); err != nil {
-				return err
-			}
+			rec = Record{Line: line, Fields: appendCells(rec.Fields[:0], names, row, rec.Line == 0)}
+			err = s.Take(rec)
+		}
+		if err != nil {
+			return err
 		}
 	}
 }
 
-func distinctColumns(header []string) error {
-	if len(header) > maxColumns {
-		return fmt.Errorf("expected at most %d columns, found %d", maxColumns, len(header))
+// trimRow removes the spaces around the cells, and the empty cells at the end.
+func trimRow(row []string) []string {
+	row[0] = strings.TrimPrefix(row[0], "\ufeff")
+	for i, text := range row {
+		row[i] = strings.TrimSpace(text)
 	}
-	seen := map[string]bool{}
-	for _, name := range header {
-		if seen[name] {
-			return fmt.Errorf("expected every column once, found %q twice", name)
+	for len(row) > 0 && row[len(row)-1] == "" {
+		row = row[:len(row)-1]
+	}
+	return row
+}
+
+// appendCells appends the filled cells of a row. The first row keeps the empty ones too, so that all columns are known.
+func appendCells(fields []histories.Field, names, row []string, isFirst bool) []histories.Field {
+	for i, name := range names {
+		if i < len(row) && row[i] != "" {
+			fields = append(fields, histories.Field{Name: name, Value: cell.Parse(row[i])})
+		} else if isFirst {
+			fields = append(fields, histories.Field{Name: name})
 		}
-		seen[name] = name != ""
 	}
-	return nil
+	return fields
 }
 
-// An EventInTableError says that somebody has appended an event in JSON to a table.
-type EventInTableError struct{ Event Record }
-
-func (*EventInTableError) Error() string {
-	return "expected a row of the table, found an event in JSON; write its fields into the columns"
+// hasWords reports whether a text has letters and a space, which a remnant of a row rarely has in its first cell.
+func hasWords(text string) bool {
+	return strings.ContainsAny(strings.TrimSpace(text), " \t") && strings.ContainsFunc(text, unicode.IsLetter)
 }
 
-// eventAhead returns the fields of the next line of a table, if that is an event in JSON. It does not consume the line.
-func (r *rowReader) eventAhead() []histories.Field {
-	ahead, _ := r.buffered.Peek(r.buffered.Buffered())
-	if len(ahead) == 0 || ahead[0] != '{' {
-		return nil
+// nextOtherLine consumes and returns the next line if it is an object, or if it begins with words or as a comment, and
+// is too short for a row of some columns. Otherwise it returns "".
+func (r *rowReader) nextOtherLine(columns int) string {
+	const maxBytes = minCSVBufferBytes
+	r.limited.N = 2 * maxRowBytes
+	ahead, _ := r.buffered.Peek(maxBytes)
+	first, _, isWhole := bytes.Cut(ahead, []byte{'\n'})
+	text := string(first)
+	firstCell, _, _ := strings.Cut(text, string(r.comma))
+	isShort := strings.Count(text, string(r.comma))+1 < columns
+	isSentence := hasWords(firstCell) && !strings.Contains(text, string(r.comma)+`"`) && text[0] != '"'
+	isText := isShort && (strings.HasPrefix(text, "#") || isSentence || testProgress.MatchString(strings.TrimSpace(text)))
+	if !isWhole || columns == 0 || !(isText || strings.HasPrefix(text, `{"`)) {
+		return ""
 	}
-	line, _, _ := bytes.Cut(ahead, []byte{'\n'})
-	rec := Record{Fields: parseStructured(string(line))}
-	if !IsOwnEvent(rec) {
-		return nil
-	}
-	return rec.Fields
+	r.line++
+	_, _ = r.buffered.Discard(len(first) + 1) // these bytes are buffered
+	return text
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 )
 
 // A program that is killed may leave half a line. JSON shows that by its syntax, but a row of a table or a line of
@@ -31,10 +33,13 @@ func (c *lineCounter) watchRecords(take func(Record) error) func(Record) error {
 	lastNames := map[string]bool{}
 	previousName := "" // saves most lookups
 	return func(rec Record) error {
-		if len(rec.Fields) == 0 {
-			return take(rec)
+		name := ""
+		if len(rec.Fields) > 0 {
+			name = rec.Fields[len(rec.Fields)-1].Name
 		}
-		name := rec.Fields[len(rec.Fields)-1].Name
+		if name == vocab.Unmatched && !hasWords(cell.Word(rec.Get(name))) {
+			c.shortLine = rec.Line
+		}
 		if name != previousName && !lastNames[name] {
 			lastNames[name] = true
 			if slices.ContainsFunc(longest, func(f histories.Field) bool { return strings.HasPrefix(f.Name, name) }) {

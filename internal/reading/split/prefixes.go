@@ -1,12 +1,15 @@
 package split
 
 import (
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 	"github.com/stalemate-io/stalemate/internal/text/logprefix"
 )
 
@@ -18,12 +21,14 @@ type prefixReader struct {
 	// isStamped is set if the first time in each line is a collector's.
 	isStamped bool
 	clock     *logprefix.Clock
+	// namesTime remembers of each field whether it has a standard name for a time.
+	namesTime func(name string) bool
 }
 
 // newPrefixReader takes the first time in each line for a collector's if the mapping or the lines say so.
 func (s Splitter) newPrefixReader(t Text) prefixReader {
 	isNamed := s.Mapping.AssignsRoleTo(vocab.CollectorTime) || slices.Contains(s.Mapping.Ignore, vocab.CollectorTime)
-	return prefixReader{isStamped: isNamed || isStampedOnArrival(headLines(t.Head())), clock: t.calendar.NewClock()}
+	return prefixReader{isStamped: isNamed || (!documentStart.Match(t.Head()) && isStampedOnArrival(headLines(t.Head()))), clock: t.calendar.NewClock(), namesTime: cell.Memoized(namesTime)}
 }
 
 // headLines returns the first lines of a text, without colours.
@@ -50,7 +55,7 @@ func isStampedOnArrival(lines []string) bool {
 		}
 		stamp := prefix.Parts[first]
 		source := strings.TrimPrefix(line[stamp.Start:max(stamp.Start, prefix.CollectorEnd)], stamp.Text)
-		namesUnit := prefix.Has(logprefix.Unit) && (strings.Contains(source, "]:") || (vocab.IsRemark(source) && vocab.StageOf(source) == 0))
+		namesUnit := prefix.Has(logprefix.Unit) && (strings.Contains(source, "]:") || isOnlyNames(source))
 		hasSecondTime := prefix.Has(logprefix.LoggerTime) || hasOwnTime(line[prefix.End:])
 		showsCollector := logprefix.MayBeStamp(stamp.Time) || namesUnit || hasSecondTime
 		if stamp.Kind != logprefix.CollectorTime || !showsCollector {
@@ -61,9 +66,17 @@ func isStampedOnArrival(lines []string) bool {
 	return count > 0
 }
 
+// isOnlyNames tells the "build-7 drill:" of journald from a program's own "write failed:".
+func isOnlyNames(text string) bool {
+	return !lexicon.MayBeFailure(text) && !slices.ContainsFunc(strings.Fields(text), vocab.IsFunctionWord)
+}
+
+// fieldName matches the name of a pair, or of an entry of an object.
+var fieldName = regexp.MustCompile(`([\w@]+)(?:=|":)`)
+
 // hasOwnTime reports whether an object or some pairs say when they were logged.
 func hasOwnTime(text string) bool {
-	return slices.ContainsFunc(parseStructured(text), func(f histories.Field) bool { return vocab.NamesTimeOfLine(f.Name) })
+	return slices.ContainsFunc(fieldName.FindAllStringSubmatch(text, maxColumns), func(found []string) bool { return namesTime(found[1]) })
 }
 
 func (r prefixReader) cut(line string) logprefix.Prefix { return logprefix.Cut(line, r.isStamped) }
@@ -86,6 +99,9 @@ func appendWords(fields []histories.Field, words string, expectsMessage bool) []
 	if message, err := strconv.Unquote(words); err == nil { // as klog writes it
 		return appendField(fields, "msg", histories.String(message))
 	}
+	if logger, message, ok := strings.Cut(words, "\t"); ok && expectsMessage { // as zap writes it
+		return appendWords(appendField(fields, string(logprefix.Source), histories.String(logger)), message, true)
+	}
 	for words != "" {
 		first, rest, _ := strings.Cut(words, " ")
 		isName := logprefix.HasDigit(first) || (rest == "" && !expectsMessage)
@@ -99,11 +115,11 @@ func appendWords(fields []histories.Field, words string, expectsMessage bool) []
 }
 
 // withPrefix returns a record's fields, followed by its prefix's fields. It overwrites the buffer.
-func withPrefix(buffer, own, prefix []histories.Field) []histories.Field {
+func (r prefixReader) withPrefix(buffer, own, prefix []histories.Field) []histories.Field {
 	fields := append(buffer[:0], own...)
 	for _, field := range prefix {
 		// The record's own time is nearer to the event, and often more precise.
-		if field.Name == string(logprefix.LoggerTime) && slices.ContainsFunc(own, isTimeOfLine) {
+		if field.Name == string(logprefix.LoggerTime) && slices.ContainsFunc(own, func(f histories.Field) bool { return r.namesTime(f.Name) }) {
 			field.Name = "logged"
 		}
 		fields = appendField(fields, field.Name, field.Value)
@@ -111,6 +127,4 @@ func withPrefix(buffer, own, prefix []histories.Field) []histories.Field {
 	return fields
 }
 
-func isTimeOfLine(f histories.Field) bool {
-	return slices.Contains(vocab.Roles["time"], f.Name) || f.Name == "@timestamp"
-}
+func namesTime(name string) bool { return vocab.HasStandardName(name, vocab.Time) }

@@ -11,10 +11,7 @@ import (
 // A readAhead lets the parser of a long text run on one core, while the receiver of its records runs on another.
 type readAhead struct {
 	take  func(Record) error
-	opens func(field string) bool
 	count int
-	// hasOpened is set once the parser has opened an object. It then keeps asking the receiver, and so cannot run ahead.
-	hasOpened bool
 
 	// These are set once it runs ahead. failed is closed after the receiver has set err.
 	filling    *batch
@@ -34,24 +31,16 @@ type batch struct {
 func newBatch() *batch { return &batch{fields: make([]histories.Field, 0, fieldsPerBatch+maxColumns)} }
 
 const (
-	// recordsBeforeReadingAhead is enough for the receiver to have seen its sample, and to have said what it opens.
+	// recordsBeforeReadingAhead spares a small file the goroutine and the batches.
 	recordsBeforeReadingAhead = 4096
 	// With smaller batches, the two cores spend more time on waiting for each other.
 	fieldsPerBatch = 1 << 15
 	batchesAhead   = 2
 )
 
-func (a *readAhead) opensField(field string) bool {
-	if a.filling != nil || a.opens == nil || !a.opens(field) {
-		return false
-	}
-	a.hasOpened = true
-	return true
-}
-
 func (a *readAhead) add(rec Record) error {
 	a.count++
-	if a.count == recordsBeforeReadingAhead && !a.hasOpened && runtime.GOMAXPROCS(0) > 1 {
+	if a.count == recordsBeforeReadingAhead && runtime.GOMAXPROCS(0) > 1 {
 		a.start()
 	}
 	if a.filling == nil {

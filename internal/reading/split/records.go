@@ -1,7 +1,6 @@
 package split
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 
@@ -14,8 +13,6 @@ import (
 type Record struct {
 	Line   int
 	Fields []histories.Field
-	// Word is set only if the record is the translation of a line. It is that line's word for what happened.
-	Word string
 }
 
 // Get returns a field, or Nil.
@@ -65,59 +62,6 @@ func NestFields(fields []histories.Field, prefix string) (whole []histories.Fiel
 
 // maxNamedElements is how many elements of a list can be named.
 const maxNamedElements = 16
-
-// FieldNames lists the names in the records, in order of appearance.
-func FieldNames(records []Record) (names []string) {
-	seen := map[string]bool{"": true}
-	var previous []histories.Field // most records have its names, and comparing is far quicker than hashing
-	for _, rec := range records {
-		for i := range rec.Fields {
-			name := rec.Fields[i].Name
-			if isRepeated := i < len(previous) && previous[i].Name == name; !isRepeated && !seen[name] {
-				seen[name] = true
-				names = append(names, name)
-			}
-		}
-		previous = rec.Fields
-	}
-	return names
-}
-
-// ValuesIn returns what some records have in a field, without nil.
-func ValuesIn(records []Record, name string) (values []histories.Value) {
-	for i, rec := range records {
-		v := rec.Get(name)
-		if v.IsNil() {
-			continue
-		}
-		if values == nil {
-			values = make([]histories.Value, 0, len(records)-i)
-		}
-		values = append(values, v)
-	}
-	return values
-}
-
-// HasValue reports whether some record has a value other than nil in a field, which satisfies a predicate.
-func HasValue(records []Record, name string, such func(histories.Value) bool) bool {
-	return slices.ContainsFunc(records, func(rec Record) bool {
-		v := rec.Get(name)
-		return !v.IsNil() && such(v)
-	})
-}
-
-// IsOwnEvent reports whether a record is an event about a fault or a leader, as stalemate writes them.
-func IsOwnEvent(rec Record) bool {
-	return cell.IsFaultProcess(rec.Get("process")) && !rec.Get("type").IsNil() && !rec.Get("f").IsNil()
-}
-
-// WithoutOwnEvents returns the records that IsOwnEvent refuses. The result may share its memory with the argument.
-func WithoutOwnEvents(records []Record) []Record {
-	if !slices.ContainsFunc(records, IsOwnEvent) {
-		return slices.Clip(records)
-	}
-	return slices.DeleteFunc(slices.Clone(records), IsOwnEvent)
-}
 
 // NamesIn returns the name of each field of a record.
 func NamesIn(rec Record) []string {

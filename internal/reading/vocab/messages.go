@@ -1,51 +1,22 @@
 package vocab
 
-import (
-	"slices"
-	"strings"
+import "strings"
 
-	"github.com/stalemate-io/stalemate/internal/text/lexicon"
-)
-
-// A Stage is what a line of a queue's log says about its message.
-type Stage uint8
-
+// The words with which a mapping says what a log of messages leaves open. No file has them.
 const (
-	Sent Stage = iota + 1
-	// Acknowledged may be logged by the producer or by the consumer.
-	Acknowledged
-	Delivered
-	Handled
-	// FoundEmpty is about the queue, and has no message.
-	FoundEmpty
+	// EarlierRun has the function none if the messages before the first produced offset are those of an earlier run.
+	EarlierRun = "earlier-run"
+	// NoOffset has the outcome of the sends that have neither an offset nor an outcome.
+	NoOffset = "no-offset"
+	// Undelivered means fail if the queue was empty when the log ended.
+	Undelivered = "undelivered"
 )
 
-// stageWords is searched in order, since "publish confirmed" is about a send, and "enqueue done" too.
-var stageWords = []struct {
-	stage Stage
-	words []string
-}{
-	{FoundEmpty, strings.Fields("empty drain drained")},
-	{Sent, strings.Fields("send sent produce produced publish published pub enqueue enqueued enq queued submit submitted push pushed scheduled added")},
-	{Delivered, strings.Fields(`poll polled consume consumed receive received recv deliver delivered delivery redelivered dequeue dequeued deq
-		pop popped picked claimed fetched got`)},
-	{Acknowledged, strings.Fields("ack acked acknowledged confirm confirmed")},
-	{Handled, strings.Fields("processed handled complete completed done finish finished succeeded")},
-	{Delivered, strings.Fields("start started process processing handle handling active running")},
-}
+// IsVerifiableSend reports whether a word is one with which kafka-verifiable-producer logs a message. Each of its runs
+// counts from 0, and never sends a value twice.
+func IsVerifiableSend(word string) bool { return strings.HasPrefix(word, "producer_send_") }
 
-// StageOf returns the stage that a text such as "job enqueued" names, or 0.
-func StageOf(text string) Stage {
-	words := lexicon.Words(text)
-	for _, s := range stageWords {
-		if slices.ContainsFunc(words, func(word string) bool { return slices.Contains(s.words, word) }) {
-			return s.stage
-		}
-	}
-	return 0
-}
-
-// SaysRedelivery reports whether a text is about a further delivery, and not about a later stage of the first.
-func SaysRedelivery(text string) bool {
-	return HasAnyWord(text, strings.Fields("redelivered redelivery again duplicate"))
+// IsPartitionName reports whether a field names a partition, and not its topic.
+func IsPartitionName(name string) bool {
+	return IsCalled(name, "partition", "partitionid", "part", "shard")
 }

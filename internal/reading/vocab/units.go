@@ -1,7 +1,6 @@
 package vocab
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -26,16 +25,16 @@ func ParseUnit(name string) (time.Duration, error) {
 	return lexicon.Units[name], nil
 }
 
-// UnitOfField returns the unit that the name of a field gives, or 0. usual are the names of its role,
-// to which a unit may be attached without a gap, as in callms.
-func UnitOfField(name string, usual []string) time.Duration {
-	unit := lexicon.Unit(name)
-	for _, prefix := range usual {
-		if rest, ok := strings.CutPrefix(Fold(LastPart(name)), prefix); ok {
-			unit = cmp.Or(unit, lexicon.Units[rest])
+// UnitOfField returns the unit that the name of a field gives, or 0. It may follow a standard name without a gap, as in
+// callms, but ts is not t in seconds.
+func UnitOfField(name string) time.Duration {
+	folded := Fold(LastPart(name))
+	for _, rule := range Rules {
+		if i := rule.Rank(name); i >= 0 && !slices.Contains(rule.Names, folded) {
+			return lexicon.Units[strings.TrimPrefix(folded, rule.Names[i])]
 		}
 	}
-	return unit
+	return lexicon.Unit(name)
 }
 
 // UnixUnit returns the unit in which times are dates, or 0. A clock that counts nanoseconds since boot can

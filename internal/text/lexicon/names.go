@@ -63,6 +63,18 @@ func HintOf(name string) Hint {
 	return NoHint
 }
 
+// subjectOf returns the word that says what a name is about: trace in parent_trace_id.
+func subjectOf(words []string) string {
+	if len(words) == 0 {
+		return ""
+	}
+	last := words[len(words)-1]
+	if len(words) > 1 && (last == "id" || last == "name") {
+		return words[len(words)-2]
+	}
+	return last
+}
+
 // SaysFailure reports whether a field says that an operation may not have happened. text is its value.
 // For example, success=false and status=timeout say so, but timeout=500 does not.
 func SaysFailure(name, text string) bool {

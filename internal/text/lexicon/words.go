@@ -143,8 +143,3 @@ func BlamesServer(text string) bool {
 	words := Words(text)
 	return lateWords.matchesAny(words) || outageWords.matchesAny(words) || serverWords.matchesAny(words)
 }
-
-var renewalWords = newVocabulary(`renew renews renewed renewal extend extended refresh refreshed keepalive holding holds held still`)
-
-// MayBeRenewal reports whether a word may say that a holder has kept its lock, as "lease_renewed" does.
-func MayBeRenewal(text string) bool { return renewalWords.matchesAny(Words(text)) }

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/cmd/internal/formatstest"
 	"github.com/stalemate-io/stalemate/internal/policy"
+	"github.com/stalemate-io/stalemate/internal/testing/formatstest"
 )
 
 // A caseKind says where a case comes from, which decides how it is run.

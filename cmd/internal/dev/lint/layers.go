@@ -20,7 +20,7 @@ var layers = slices.Concat(
 	[]string{
 		"cmd/internal/dev/...",
 		// Only tests import these.
-		"checker/internal/checktest checker/internal/modeltest cmd/internal/formatstest internal/experiment/place/placetest " +
+		"checker/internal/checktest checker/internal/modeltest internal/experiment/place/placetest " +
 			"checker/internal/divergencetest checker/internal/prooftest checker/internal/requirementtest checker/internal/storytest cmd/internal/migrationtest",
 		"internal/testing/...",
 	},

@@ -1,0 +1,128 @@
+package formats
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/plan"
+)
+
+// A logWithQuestion is a log that needs the user once.
+type logWithQuestion struct {
+	name, text string
+	// flags are printed by the question, and answer has them as a mapping file.
+	flags, answer string
+	want          Answer
+}
+
+func expectOneQuestion(t *testing.T, logs []logWithQuestion) {
+	t.Helper()
+	for _, log := range logs {
+		got, err := answerAsCommand(t, convert.Options{}, 0, log.text)
+		if got != asksUser || !strings.Contains(err.Error(), log.flags) {
+			t.Errorf("%s: got %s (%v), want a question with %s", log.name, got, err, log.flags)
+		}
+		m, err := mapping.ParseMapping([]byte(log.answer))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := answerAsCommand(t, convert.Options{Settings: plan.Settings{Mapping: m}}, 0, log.text); got != log.want {
+			t.Errorf("%s: got %s (%v) after the answer, want %s", log.name, got, err, log.want)
+		}
+	}
+}
+
+func TestOnlyTheVerbOfAPhraseIsUnderstood(t *testing.T) {
+	expectOneQuestion(t, []logWithQuestion{
+		{
+			name: "the verb is not the first word, and a write that failed has no effect",
+			text: `msg="cache set" key=k value=1 start_ms=0 end_ms=1
+msg="cache set failed" key=k value=2 start_ms=2 end_ms=3
+msg="cache get" key=k value=1 start_ms=4 end_ms=5
+`,
+			flags:  "--function 'cache get=read,cache set=write,cache set failed=write'",
+			answer: "function: {cache get: read, cache set: write, cache set failed: write}",
+			want:   passes,
+		},
+		{
+			name: "each request has two lines",
+			text: `ts_ms=0 msg="client ready" peers=3
+ts_ms=1 msg="put start" client=a key=k value=1
+ts_ms=2 msg="get start" client=b key=k
+ts_ms=3 msg="put done" client=a key=k
+ts_ms=4 msg="get done" client=b key=k value=1
+`,
+			flags:  "--field f=msg,type=msg --word 'get done=return,get start=call,put done=return,put start=call'",
+			answer: "{field: {f: msg, type: msg}, word: {get done: return, get start: call, put done: return, put start: call}}",
+			want:   passes,
+		},
+		{
+			name:   "two words of a function take turns",
+			text:   rows("ts_ms,client,op,value 0,a,put,1 1,b,get, 2,a,wrote,1 3,b,read,1 4,b,get, 5,b,read,1"),
+			flags:  "--word get=call,put=call,read=return,wrote=return",
+			answer: "{field: {f: op, type: op}, word: {get: call, put: call, read: return, wrote: return}}",
+			want:   passes,
+		},
+		{
+			name:   "one word for a read never has a result",
+			text:   rows("op,value,start_ms,end_ms put,1,0,1 lookup,,2,2 get,1,2,3"),
+			flags:  "--function lookup=none",
+			answer: "function: {lookup: none}",
+			want:   passes,
+		},
+		{
+			name: "a rare phrase says that nothing happened",
+			text: `msg="put fine" key=k value=1 start_ms=0 end_ms=1
+msg="put fine" key=k value=2 start_ms=2 end_ms=3
+msg="put declined" key=k value=3 start_ms=4 end_ms=5
+msg="get" key=k value=2 start_ms=6 end_ms=7
+`,
+			flags:  "--function 'put declined=none'",
+			answer: "function: {put declined: none}",
+			want:   passes,
+		},
+		{
+			name: "a producer reports a delivery that timed out, without its topic",
+			text: `ts_ms=0 msg="produced order" value=m0 topic=t offset=0
+ts_ms=1 msg="delivery timed out" value=m1
+ts_ms=2 msg="consumed order" value=m0 topic=t offset=0
+ts_ms=3 msg="consumed order" value=m1 topic=t offset=1
+`,
+			flags:  "--function 'delivery timed out=send'",
+			answer: "function: {delivery timed out: send}",
+			want:   passes,
+		},
+	})
+}
+
+func TestAnUnusedFieldThatChangesTheAnswerIsAskedAbout(t *testing.T) {
+	expectOneQuestion(t, []logWithQuestion{
+		{
+			name:   "a damaged payload",
+			text:   rows("ts_ms,event,offset,value,payload 0,produce,0,m0,a 1,consume,0,m0,a 2,produce,1,m1,b 3,consume,1,m1,x"),
+			flags:  "--field value=payload",
+			answer: "field: {value: payload}",
+			want:   fails,
+		},
+		{
+			name: "a status within a response",
+			text: rows(`{"op":"put","value":1,"response":{"zq":"success"},"start_ms":0,"end_ms":1}` +
+				` {"op":"put","value":2,"response":{"zq":"timeout"},"start_ms":2,"end_ms":3}` +
+				` {"op":"get","response":{"zq":"success","value":1},"start_ms":4,"end_ms":5}`),
+			flags:  "--field outcome=response.zq",
+			answer: "field: {outcome: response.zq}",
+			want:   passes,
+		},
+	})
+}
+
+func TestABankMayHaveAuditsWithoutAClientAndAFieldForEachAccount(t *testing.T) {
+	const before = "op,client,from,to,amount,bal_a,bal_b,start_ms,end_ms audit,,,,,5,5,0,1 transfer,1,a,b,2,,,2,3 transfer,1,b,a,1,,,4,5 "
+	for audit, want := range map[string]Answer{"audit,,,,,4,6,6,7": passes, "audit,,,,,4,5,6,7": fails} {
+		if got, err := answerAsCommand(t, convert.Options{}, 0, rows(before+audit)); got != want {
+			t.Errorf("%s: got %s (%v), want %s", audit, got, err, want)
+		}
+	}
+}

@@ -1,0 +1,243 @@
+package infer
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/plan"
+	"github.com/stalemate-io/stalemate/internal/reading/table"
+	"github.com/stalemate-io/stalemate/internal/reading/templates"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
+)
+
+// This file asks about the lines whose function is unknown. Such a line may be the one that shows a bug, as "committed
+// batch 8" does after a lease has run out. So it is left out without a question only if it has no value, and is about no
+// client, key or holder that the requests have.
+
+// maxLineKinds limits the questions about lines. The user who has answered them is asked about the rest.
+const maxLineKinds = 40
+
+// meanings has what an unknown line may be, in each kind of log. In a log of requests, it cannot be tried out.
+var meanings = map[vocab.Kind][]mapping.Choice{
+	vocab.Locks: {
+		{Text: "only a holder does that", Mapping: mapping.WithFunction("", vocab.Works)},
+		{Text: "it gives up the lock", Mapping: mapping.WithFunction("", vocab.Resigns)},
+		{Text: "it takes the lock", Mapping: mapping.WithFunction("", vocab.Leads)},
+		{Text: "it renews the lease", Mapping: mapping.WithFunction("", vocab.Renewed)},
+	},
+	vocab.Messages: {
+		{Text: "it sends a message", Mapping: mapping.WithFunction("", vocab.Send)},
+		{Text: "it receives a message", Mapping: mapping.WithFunction("", vocab.Poll)},
+		{Text: "it says that the queue is empty", Mapping: mapping.WithFunction("", vocab.Drain)},
+	},
+	vocab.Polls:    {{Text: "it is a poll", Mapping: mapping.WithFunction("", vocab.Poll)}},
+	vocab.Requests: {{Text: functionAdvice, Mapping: mapping.WithFunction("", "FUNCTION")}},
+}
+
+const functionAdvice = "FUNCTION is read, write, delete, cas, increment, decrement or another function of a model; send or poll for a message; leads, works or resigns for a lock"
+
+func askAboutOtherLines(p *plan.Plan, _ mapping.Mapping, a *plan.Account) error {
+	rows := otherRows(p)
+	if len(rows) == 0 {
+		return nil
+	}
+	hasRequests := len(functionsOf(p)) > 0
+	if !p.Has(vocab.Function) && !hasRequests {
+		askForField(a, rows[0], vocab.Function, "no field is known to say what each line does", freeColumns(p))
+		return nil
+	}
+	text := slices.Concat(p.Fields[vocab.Function], p.Table.Find(vocab.Unmatched))
+	isRelevant := relevanceTest(p, text)
+	var words table.Dictionary[string]
+	var wordRows []int
+	var sentences []string
+	var sentenceRows []int
+	for _, row := range rows {
+		v, column := text.Find(row)
+		word := wordOf(v)
+		isOperation := isPresent(v) && column == 0 && p.Kind == vocab.Requests && !isText(text[column])
+		isSentence := isPresent(v) && (text[column].Name == vocab.Unmatched || hasVariableParts(word))
+		switch {
+		case hasRequests && !isOperation && !isRelevant(row):
+			a.LeaveOut("lines that are no requests", 1)
+		case isSentence:
+			sentence, _ := v.AsString()
+			sentences = append(sentences, cmp.Or(sentence, word))
+			sentenceRows = append(sentenceRows, row)
+		default:
+			if number, isNew := words.Number(word); isNew && number < maxLineKinds {
+				wordRows = append(wordRows, row)
+			}
+		}
+	}
+	if p.Kind&(vocab.Requests|vocab.Messages) != 0 && proposeFunctions(p, wordRows, a) {
+		return nil
+	}
+	for i, row := range wordRows {
+		askAboutLine(p, a, row, words.Values[i], mapping.WithFunction(words.Values[i], vocab.None), mapping.Mapping{})
+	}
+	groups := templates.Group(sentences)
+	for _, t := range groups[:min(len(groups), maxLineKinds)] {
+		askAboutLine(p, a, sentenceRows[t.First], t.Words, mapping.Mapping{Patterns: []string{t.Skip}}, mapping.Mapping{Patterns: []string{t.Use}})
+	}
+	return nil
+}
+
+// isText reports whether a column may have a logger's remarks, and not only functions.
+func isText(c *table.Column) bool {
+	return lexicon.IsMessageField(c.Name) || vocab.IsCalled(c.Name, "event", "type", "kind") || c.Name == vocab.Unmatched
+}
+
+func hasVariableParts(text string) bool {
+	return strings.Contains(text, " ") && strings.ContainsFunc(text, unicode.IsDigit)
+}
+
+// otherRows returns the rows that belong to no request, and that the mapping does not leave out.
+func otherRows(p *plan.Plan) (rows []int) {
+	isUsed := make([]bool, p.Table.Len())
+	for _, r := range p.Requests {
+		isUsed[r.Call] = true
+		isUsed[r.Last()] = true
+	}
+	skipped := findAll(p.Table, p.Skip)
+	meaningOf := typeMeanings(p)
+	isUnknown := cell.Memoized(func(word string) bool { return functionOf(p, p.Kind, word) == "" })
+	for row, used := range isUsed {
+		if used {
+			continue
+		}
+		meaning := meaningOf(p.Fields[vocab.Type].At(row))
+		isReturn := meaning > vocab.Called && p.Kind == vocab.Requests
+		lacksType := p.HasCalls && meaning == 0
+		if !isReturn && !cell.IsFilled(skipped.At(row)) && (lacksType || isUnknown(wordOf(p.Fields[vocab.Function].At(row)))) {
+			rows = append(rows, row)
+		}
+	}
+	return rows
+}
+
+// relevanceTest returns a function that reports whether a row has a value, reports a failed request, or is about a
+// client, key or holder of the requests. It may name these in their fields, or in its text.
+func relevanceTest(p *plan.Plan, text table.Field) func(row int) bool {
+	subjects := slices.Concat(p.Fields[vocab.Process], p.Fields[vocab.Key])
+	if p.Kind != vocab.Requests {
+		subjects = append(subjects, p.Fields[vocab.Node]...)
+	}
+	if slices.ContainsFunc(p.Requests, func(r plan.Request) bool { return r.Name == "transfer" }) {
+		subjects = slices.Concat(subjects, p.Fields[vocab.Expected], p.Fields[vocab.New])
+	}
+	isUsed := map[string]bool{}
+	for _, r := range p.Requests {
+		for _, c := range subjects {
+			isUsed[cell.Word(c.At(int(r.Call)))] = true
+		}
+	}
+	delete(isUsed, "")
+	values := slices.Concat(p.Fields[vocab.Value], p.Fields[vocab.Input], p.Fields[vocab.Leader])
+	// The holders of locks are named after their files if no field does.
+	isOfHolder := p.Kind == vocab.Locks && !p.Has(vocab.Node) && !p.Has(vocab.Process)
+	isSeparator := func(c rune) bool { return unicode.IsSpace(c) || strings.ContainsRune(`,;=()[]{}"'`, c) }
+	isMentioned := func(word string) bool { return !vocab.IsDigits(word) && isUsed[strings.TrimRight(word, ".:")] }
+	return func(row int) bool {
+		isNamed := slices.ContainsFunc(subjects, func(c *table.Column) bool { return isUsed[cell.Word(c.At(row))] })
+		sentence := cell.Word(text.At(row))
+		mayBeFailedRequest := p.Kind == vocab.Requests && lexicon.MayBeFailure(sentence)
+		isAboutSubject := isOfHolder || isNamed || slices.ContainsFunc(strings.FieldsFunc(sentence, isSeparator), isMentioned)
+		hasValue := isPresent(values.At(row)) || cell.HasResult(p.Fields[vocab.Output].At(row))
+		hasSpan := isPresent(p.Fields[vocab.Call].At(row)) && isPresent(p.Fields[vocab.Return].At(row))
+		return isAboutSubject || mayBeFailedRequest || hasValue || hasSpan
+	}
+}
+
+// holdsOnAfter reports whether the next request of a row's instance is one of a holder, so that the row was no release.
+func holdsOnAfter(p *plan.Plan, row int) bool {
+	instance := p.Name(plan.Request{Call: int32(row)}, vocab.Node, vocab.Process)
+	next := xslices.Find(p.Requests, func(r plan.Request) bool {
+		return int(r.Call) > row && p.Name(r, vocab.Node, vocab.Process) == instance
+	})
+	return next.Function != nil && slices.Contains([]string{vocab.Resigns, vocab.Works, vocab.Renewed}, next.Name)
+}
+
+// mayMean reports whether a row has what a line with some function needs.
+func mayMean(p *plan.Plan, row int, function string) bool {
+	hasMessage := isPresent(slices.Concat(p.Fields[vocab.Value], p.Fields[vocab.Output], p.Fields[vocab.Version]).At(row))
+	switch {
+	case function == vocab.Renewed:
+		return p.Has(vocab.Lease)
+	case function == vocab.Resigns:
+		return !holdsOnAfter(p, row)
+	case function == vocab.Drain:
+		return !hasMessage && !p.Has(vocab.Version)
+	case p.Kind == vocab.Messages:
+		return hasMessage || !slices.ContainsFunc(p.Requests, isDelivery) // which may be in a field that has no role yet
+	}
+	return true
+}
+
+func isDelivery(r plan.Request) bool { return r.Name == vocab.Poll }
+
+// proposeFunctions offers to read each unknown phrase as the one function word that it has, as "cache get" has "get".
+// The user must confirm that, since the other words could mean anything. It reports whether it has proposed something.
+func proposeFunctions(p *plan.Plan, rows []int, a *plan.Account) bool {
+	var best mapping.Mapping
+	kinds := []vocab.Kind{p.Kind}
+	if len(functionsOf(p)) == 0 {
+		kinds = append(kinds, vocab.Messages, vocab.Locks)
+	}
+	for _, kind := range kinds {
+		proposed := mapping.Mapping{Functions: map[string]string{}}
+		for _, row := range rows {
+			phrase := cell.Word(p.Fields[vocab.Function].At(row))
+			if function := vocab.FunctionWithin(kind, phrase); function != "" && functionOf(p, kind, phrase) == "" {
+				proposed.Functions[phrase] = function
+			}
+		}
+		// One word such as started says nothing about messages or locks.
+		functions := slices.Compact(slices.Sorted(maps.Values(proposed.Functions)))
+		isConvincing := kind == vocab.Requests || len(functions) > 1
+		if isConvincing && len(proposed.Functions) > len(best.Functions) {
+			best = proposed
+		}
+	}
+	if len(best.Functions) == 0 {
+		return false
+	}
+	a.Ask(&mapping.Question{
+		ID: "proposed functions", Row: rows[0], NeedsUser: true, IsProposal: true, Text: "some lines have no standard word for their function",
+		Choices: []mapping.Choice{{Text: "they mean this (correct it otherwise; none leaves a kind of line out)", Mapping: best}},
+	})
+	return true
+}
+
+// askAboutLine asks what the lines with a word mean. skip leaves them out, and use gives them the word as their function.
+func askAboutLine(p *plan.Plan, a *plan.Account, row int, word string, skip, use mapping.Mapping) {
+	// Lines without a word may each mean something else. But a poller logs no role for a node that does not answer.
+	isMixed := word == emptyWord && vocab.HasStandardName(p.Fields[vocab.Function].String(), vocab.Function)
+	lacksDeliveries := p.Kind == vocab.Messages && !slices.ContainsFunc(p.Requests, isDelivery)
+	canBeTried := p.Kind != vocab.Requests && !isMixed && !lacksDeliveries
+	q := &mapping.Question{
+		ID: "word " + word, Row: row, NeedsUser: !canBeTried,
+		Text:    fmt.Sprintf("it is not clear what %.60q means, as in line %d", word, p.Table.Line(row)),
+		Choices: []mapping.Choice{{Text: "such lines do not matter", Mapping: skip}},
+	}
+	mayHaveMessageInText := p.Kind == vocab.Messages && len(use.Patterns) > 0
+	for _, meaning := range meanings[p.Kind] {
+		function := meaning.Functions[""]
+		if mayMean(p, row, function) || mayHaveMessageInText {
+			q.Choices = append(q.Choices, mapping.Choice{Text: meaning.Text, Mapping: use.With(mapping.WithFunction(word, function)), Support: mapping.Possible})
+		}
+	}
+	a.Ask(q)
+	if !p.IsSet() { // a mapping need not list the words that make no difference
+		a.Guessed = a.Guessed.With(skip)
+	}
+	a.Note("lines with %.60q are left out", word)
+}
