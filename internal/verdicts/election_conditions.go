@@ -253,7 +253,7 @@ func (t *Takeover) nextJobRemedy() string {
 }
 
 // instancesTakeTurns reports whether several instances led, and never two at once, whatever their keys. The history would
-// then pass as that of one lock too. A job that takes a new lock for each of its runs is like that.
+// then also pass if all keys were one lock. A job that takes a new lock for each of its runs is like that.
 func (f ElectionFindings) instancesTakeTurns() bool {
 	changes := 0
 	end := f.Tenures[0].ToMS

@@ -22,7 +22,7 @@ import (
 // records is what package split has found in the files of a history.
 type records struct {
 	table *table.Table
-	// format and syntax are those of the last file.
+	// format and syntax describe the last file.
 	format string
 	syntax split.Syntax
 	// account has the notes on the formats, and counts the lines that are not in the table.

@@ -130,7 +130,7 @@ var (
 	shellWords   = regexp.MustCompile(`'[^']*'|\S+`)
 )
 
-// withFlags returns the options with those of a line of flags. It fails if the user has to fill something in.
+// withFlags adds a line of flags to some options. It fails if the user has to fill something in.
 func withFlags(o convert.Options, line string) (convert.Options, error) {
 	var m mapping.Mapping
 	flags := pflag.NewFlagSet("check", pflag.ContinueOnError)

@@ -51,7 +51,7 @@ func askAboutPhrases(p *plan.Plan, given mapping.Mapping, a *plan.Account) {
 	}
 }
 
-// isRarePhrase reports whether a more frequent phrase begins with the same verb as that of a request.
+// isRarePhrase reports whether a more frequent phrase begins with the same verb as a request's phrase.
 func isRarePhrase(p *plan.Plan, firsts []plan.Request, r plan.Request) bool {
 	verb, _, _ := strings.Cut(r.Word, " ")
 	count := func(f *plan.Function) int {

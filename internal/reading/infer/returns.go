@@ -169,7 +169,7 @@ func returning(function, how string) mapping.Mapping {
 	return mapping.Mapping{Returns: map[string]string{function: how}}
 }
 
-// askWhatIsReturned adds a question whose first choice is what the plan does. support is that of the others.
+// askWhatIsReturned adds a question whose first choice is what the plan does. support applies to the other choices.
 func askWhatIsReturned(r plan.Request, a *plan.Account, support mapping.Support, choices ...string) {
 	texts := map[string]string{vocab.ReturnsOld: "it is the value before", vocab.ReturnsNew: "it is the value after", vocab.None: "it is nothing to check"}
 	q := &mapping.Question{ID: "returns " + r.Name, Field: r.Result.String(), Row: r.Last(), Text: fmt.Sprintf("it is not clear what %s returns in %s", r.Name, r.Result)}

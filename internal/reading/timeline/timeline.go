@@ -103,8 +103,8 @@ func (t *Timeline) internLabel(it *Item) int32 {
 	return n
 }
 
-// AddOperation adds an operation. The type of done is 0 if it has no completion. The key is that of the call, and the
-// version that of the completion.
+// AddOperation adds an operation. The type of done is 0 if it has no completion. The call gives the key, and the
+// completion gives the version.
 func (t *Timeline) AddOperation(who Client, call, done *Item) error {
 	if t.N == 1<<30 {
 		return call.Errorf("the history has more than %d operations, which is as many as can be ordered by time", t.N)

@@ -21,7 +21,7 @@ type message struct {
 	at     plan.Span
 	party  *party
 	offset int64 // or plan.NoOffset
-	// value is the number of what identifies the message, and log is that of its partition or queue.
+	// value is the number of what identifies the message, and log is the number of its partition or queue.
 	value, log int32
 }
 

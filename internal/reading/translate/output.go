@@ -67,7 +67,7 @@ func (o *output) numberOf(s sharedFields) int32 {
 	return number + 1
 }
 
-// span returns when a request ran. If the order is that of the file, a call is at twice the number of its row, and a
+// span returns when a request ran. If the lines give the order, a call is at twice the number of its row, and a
 // return one later. The events get their real times when they are in order.
 func (o *output) span(r plan.Request) (plan.Span, error) {
 	if o.isByFile {

@@ -44,7 +44,7 @@ type leaderPoll struct {
 	leader int32
 	// isAnswered is set if the node answered, even if it named no leader.
 	isAnswered bool
-	// isInStepBack is set if the epoch of this answer or of its node's next one is lower than that of the answer before.
+	// isInStepBack is set if the epoch of this answer or of its node's next one is lower than in the answer before.
 	isInStepBack bool
 }
 

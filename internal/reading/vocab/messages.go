@@ -4,7 +4,7 @@ import "strings"
 
 // The words with which a mapping says what a log of messages leaves open. No file has them.
 const (
-	// EarlierRun has the function none if the messages before the first produced offset are those of an earlier run.
+	// EarlierRun has the function none if the messages before the first produced offset come from an earlier run.
 	EarlierRun = "earlier-run"
 	// NoOffset has the outcome of the sends that have neither an offset nor an outcome.
 	NoOffset = "no-offset"

@@ -20,7 +20,7 @@ type service struct {
 }
 
 // requestsTo returns a simulator that works in rounds. In each, two changes and an observation overlap, and take effect
-// in any order. Another observation follows them. In a broken store, one of those repeats that of an earlier round.
+// in any order. Another observation follows them. In a broken store, one observation repeats an earlier round.
 func requestsTo(newService func(*rand.Rand) service) func(*rand.Rand, bool) simulation {
 	return func(r *rand.Rand, isHealthy bool) simulation {
 		const rounds = 4
