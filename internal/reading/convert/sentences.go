@@ -32,7 +32,7 @@ var knownLogs = []struct {
 	{regexp.MustCompile(`"[A-Z]+ /\S* HTTP/[\d.]+" \d{3} `), "this is an access log like that of nginx; set --mapping examples/logs/nginx.yaml"},
 }
 
-const namesOfParts = "client, key, value, expected, duration, status and node for requests; topic, partition, offset and value for messages; " +
+const namesOfParts = "client, key, value, expected, duration, status and node for requests; topic, partition, offset, value and group for messages; " +
 	"instance, lock, token and ttl for locks; instance and term for elections; time if the part is the time of the line. Add the unit of a plain number, as in ttl_ms. " +
 	"See stalemate help fields for more. A part with any other name is ignored."
 
@@ -130,4 +130,4 @@ func likeliestKind(groups []templates.Template) vocab.Kind {
 	return slices.MaxFunc([]vocab.Kind{vocab.Requests, vocab.Locks, vocab.Messages}, func(a, b vocab.Kind) int { return known(a) - known(b) })
 }
 
-const functionsForUser = "read, write, delete, cas, increment or decrement; send, or poll for the one line that counts as the delivery of a message; acquired, renewed, works or released; leads or follows"
+const functionsForUser = "read, write, delete, cas, increment or decrement; send, or poll for the one line that counts as the delivery of a message; drain if the queue is empty; acquired, renewed, works or released; leads or follows"

@@ -84,6 +84,19 @@ msg="get" key=k value=2 start_ms=6 end_ms=7
 			want:   passes,
 		},
 		{
+			name: "each subscriber has its own phrase",
+			text: `ts_ms=0 msg="published" value=m0
+ts_ms=1 msg="received by mail" value=m0
+ts_ms=2 msg="published" value=m1
+ts_ms=3 msg="received by search" value=m0
+ts_ms=4 msg="received by search" value=m1
+ts_ms=5 msg="received by mail" value=m1
+`,
+			flags:  "--field f=msg,group=msg",
+			answer: "field: {f: msg, group: msg}",
+			want:   passes,
+		},
+		{
 			name: "a producer reports a delivery that timed out, without its topic",
 			text: `ts_ms=0 msg="produced order" value=m0 topic=t offset=0
 ts_ms=1 msg="delivery timed out" value=m1

@@ -205,6 +205,16 @@ func askAboutGroups(p *plan.Plan, a *plan.Account) {
 		})
 		return
 	}
+	if words := p.Fields[vocab.Function]; doMostGoToAll(p, words) {
+		asGroups := mapping.WithRole(group, words.Names()...).With(mapping.WithRole(vocab.Function.String(), words.Names()...))
+		a.Ask(&mapping.Question{
+			ID: "subscribers", Row: words[0].First, Text: "most messages have a delivery with each of several words",
+			Choices: []mapping.Choice{
+				{Text: "each message is to have only one of them", Mapping: mapping.WithRole(group, vocab.None)},
+				{Text: "each word stands for its own subscriber or stage", Mapping: asGroups},
+			},
+		})
+	}
 	for _, c := range Unused(p) {
 		if c.Varies && doMostGoToAll(p, table.Field{c}) {
 			a.Ask(&mapping.Question{

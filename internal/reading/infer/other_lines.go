@@ -42,7 +42,7 @@ var meanings = map[vocab.Kind][]mapping.Choice{
 	vocab.Requests: {{Text: functionAdvice, Mapping: mapping.WithFunction("", "FUNCTION")}},
 }
 
-const functionAdvice = "FUNCTION is read, write, delete, cas, increment, decrement or another function of a model; send or poll for a message; leads, works or resigns for a lock"
+const functionAdvice = "FUNCTION is read, write, delete, cas, increment, decrement or another function of a model; send or poll for a message; acquired, works or released for a lock; leads or resigns for an election"
 
 func askAboutOtherLines(p *plan.Plan, _ mapping.Mapping, a *plan.Account) error {
 	rows := otherRows(p)
@@ -203,6 +203,9 @@ func proposeFunctions(p *plan.Plan, rows []int, a *plan.Account) bool {
 		// One word such as started says nothing about messages or locks.
 		functions := slices.Compact(slices.Sorted(maps.Values(proposed.Functions)))
 		isConvincing := kind == vocab.Requests || len(functions) > 1
+		if kind == vocab.Messages && !slices.Contains(functions, vocab.Send) { // an acknowledgement is then the only line of a send
+			replaceValues(proposed.Functions, vocab.Ack, vocab.Send)
+		}
 		if isConvincing && len(proposed.Functions) > len(best.Functions) {
 			best = proposed
 		}
@@ -215,6 +218,14 @@ func proposeFunctions(p *plan.Plan, rows []int, a *plan.Account) bool {
 		Choices: []mapping.Choice{{Text: "they mean this (correct it otherwise; none leaves a kind of line out)", Mapping: best}},
 	})
 	return true
+}
+
+func replaceValues(entries map[string]string, old, replacement string) {
+	for key, value := range entries {
+		if value == old {
+			entries[key] = replacement
+		}
+	}
 }
 
 // askAboutLine asks what the lines with a word mean. skip leaves them out, and use gives them the word as their function.

@@ -273,7 +273,9 @@ func offerOffset(p *plan.Plan, c *table.Column) []mapping.Choice {
 // offerMessage is for a second field that may identify a message, as payload may beside value. A damaged message would
 // otherwise go unnoticed.
 func offerMessage(p *plan.Plan, c *table.Column) []mapping.Choice {
-	if p.IsRoleGiven(vocab.Value.String()) || !vocab.HasStandardName(c.Name, vocab.Value) || !identifiesMessages(p, c) {
+	hasOnlyOffsets := slices.Equal(p.Fields[vocab.Value], p.Fields[vocab.Version])
+	mayBeMessage := hasOnlyOffsets || vocab.HasStandardName(c.Name, vocab.Value)
+	if p.IsRoleGiven(vocab.Value.String()) || !mayBeMessage || !identifiesMessages(p, c) {
 		return nil
 	}
 	if sent, _ := storedIn(p, table.Field{c}); findEcho(p, sent, table.Field{c}) == nil {
