@@ -140,7 +140,8 @@ func (in *input) read(o Options) (*reading, error) {
 	}
 	r, err := in.readTable(o)
 	isRefusedAgain := err != nil && !IsDoubtful(err)
-	if isRefused && (isRefusedAgain || (err == nil && r.isInOwnFormat())) { // package histories knows best what is wrong with its own format
+	isOwnFormat := isRefused && err == nil && r.isInOwnFormat()
+	if (isRefused && isRefusedAgain) || isOwnFormat { // package histories knows best what is wrong with its own format
 		return direct, directErr
 	}
 	return r, err

@@ -148,7 +148,9 @@ func (s *readingSearch) addBranch(b branch, last mapping.Choice) {
 func (s *readingSearch) readAndJudge(chosen mapping.Mapping) (Result, Judgement, error) {
 	got, err := s.first.Again(chosen)
 	if bad, isUnfit := errors.AsType[*histories.InputError](err); isUnfit {
-		if bad.Code == histories.CodeMissingPart && s.answer == fails {
+		// A sentence that is read without its parts lacks them by no accident.
+		isDamaged := bad.Code == histories.CodeMissingPart && len(chosen.Patterns) == 0
+		if isDamaged && s.answer == fails {
 			return Result{}, Judgement{Answer: damagedLine}, nil
 		}
 		return Result{}, Judgement{Answer: refusedInput}, nil

@@ -58,7 +58,8 @@ func isRarePhrase(p *plan.Plan, firsts []plan.Request, r plan.Request) bool {
 		return xslices.Count(p.Requests, func(other plan.Request) bool { return other.Function == f })
 	}
 	return slices.ContainsFunc(firsts, func(other plan.Request) bool {
-		return strings.HasPrefix(other.Word, verb) && count(other.Function) > count(r.Function)
+		isAlike := other.Name == r.Name && strings.HasPrefix(other.Word, verb)
+		return isAlike && count(other.Function) > count(r.Function)
 	})
 }
 
