@@ -87,7 +87,7 @@ func doubtsOf(found *folders.Found) []verdicts.Note {
 // areKafkaLogs reports whether the arguments are logs of Kafka's servers rather than histories.
 // Unless the flags decide, at least one argument must have logs, and none may have a history.
 func (f *checkFlags) areKafkaLogs(in *inputs, args []string) bool {
-	if f.format != "auto" || f.read.explainLines() {
+	if f.format != "auto" || f.read.explainsLines() {
 		return f.format == kafkaLogs
 	}
 	hasLogs := func(name string) bool {

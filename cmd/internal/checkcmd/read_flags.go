@@ -44,9 +44,9 @@ type readFlags struct {
 	otherFormats []string
 }
 
-// explainLines reports whether the user says what the lines of the input mean. It is then a history, even if a client of
+// explainsLines reports whether the user says what the lines of the input mean. It is then a history, even if a client of
 // Kafka has added lines to it.
-func (f *readFlags) explainLines() bool {
+func (f *readFlags) explainsLines() bool {
 	return f.mapping != "" || len(f.patterns)+len(f.fields)+len(f.functions) > 0
 }
 

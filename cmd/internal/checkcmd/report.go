@@ -186,7 +186,7 @@ func (f *checkFlags) reportedFolder(c *cobra.Command, s source) (*cli.Reported, 
 
 // reportedHistory checks a history that does not belong to a run.
 func (f *checkFlags) reportedHistory(in *inputs, s source) (*cli.Reported, error) {
-	isDetected := f.format == "auto" && !f.read.explainLines()
+	isDetected := f.format == "auto" && !f.read.explainsLines()
 	if isDetected && !s.foundInFolder && in.beginsLike(s.Name, kafkalogs.Detect) {
 		return nil, cli.ExitWith(cli.ExitUsage, fmt.Errorf("%s is a Kafka log; use `stalemate check --report` with the logs of all nodes", s.Name))
 	}

@@ -49,9 +49,9 @@ func withFlagAdvice(o Options, err error) error {
 // adviseOnFunctions says how to explain the functions that no built-in model has. It may return "".
 func (r *reading) adviseOnFunctions() string {
 	flags := mapping.Mapping{Functions: map[string]string{}}
+	given := slices.Collect(maps.Values(r.options.Functions))
 	for _, name := range r.history.Functions[:min(len(r.history.Functions), maxWords)] {
-		isGiven := slices.Contains(slices.Collect(maps.Values(r.options.Functions)), name)
-		if !functions.Named(name).Known() && !isGiven {
+		if !functions.Named(name).Known() && !slices.Contains(given, name) {
 			flags.Functions[name] = "FUNCTION"
 		}
 	}

@@ -140,8 +140,11 @@ func (in *input) read(o Options) (*reading, error) {
 	}
 	r, err := in.readTable(o)
 	isRefusedAgain := err != nil && !IsDoubtful(err)
-	isOwnFormat := isRefused && err == nil && r.isInOwnFormat()
-	if (isRefused && isRefusedAgain) || isOwnFormat { // package histories knows best what is wrong with its own format
+	if !isRefused {
+		return r, err
+	}
+	isOwnFormat := err == nil && r.isInOwnFormat()
+	if isRefusedAgain || isOwnFormat { // package histories knows best what is wrong with its own format
 		return direct, directErr
 	}
 	return r, err

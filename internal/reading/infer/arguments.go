@@ -42,9 +42,10 @@ func decideArguments(p *plan.Plan, given mapping.Mapping, a *plan.Account) error
 func askForMissingParts(p *plan.Plan, _ mapping.Mapping, a *plan.Account) error {
 	firsts := functionsOf(p)
 	isValueAsked := slices.ContainsFunc(a.Questions, func(q *mapping.Question) bool { return q.ID == "role "+vocab.Value.String() })
+	mayGetResultsOtherwise := len(p.Accounts) > 0 || isValueAsked
 	for _, r := range firsts {
 		foundSomething := func(other plan.Request) bool { return other.Name == r.Name && other.Outcome <= vocab.Happened }
-		lacksResult := r.Name == "read" && len(r.Result) == 0 && len(p.Accounts) == 0 && !isValueAsked
+		lacksResult := r.Name == "read" && len(r.Result) == 0 && !mayGetResultsOtherwise
 		hasHalfOfPair := r.Name == "cas" && p.Has(vocab.Expected) && !p.Has(vocab.New)
 		hasArgument := func(other plan.Request) bool { return other.Name == r.Name && isPresent(other.Asked(r.Argument)) }
 		switch {

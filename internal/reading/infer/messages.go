@@ -5,6 +5,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
@@ -69,7 +70,7 @@ func errIfOnlyCounted(p *plan.Plan) error {
 // askIfNothingIsDelivered asks for the field of the message if there are deliveries, but none has one.
 func askIfNothingIsDelivered(p *plan.Plan, a *plan.Account) {
 	first := slices.IndexFunc(p.Requests, isDelivery)
-	hasMessage := func(r plan.Request) bool { return r.Name == vocab.Poll && !r.Message().IsNil() }
+	hasMessage := func(r plan.Request) bool { return isDelivery(r) && !r.Message().IsNil() }
 	if first >= 0 && !slices.ContainsFunc(p.Requests, hasMessage) && len(p.Requests[first].Result) == 0 {
 		candidates := slices.Concat(freeColumns(p), p.Fields[vocab.Outcome])
 		askForField(a, p.Requests[first].Last(), vocab.Output, "no field is known to have the message that was received", candidates)
@@ -205,7 +206,9 @@ func askAboutGroups(p *plan.Plan, a *plan.Account) {
 		})
 		return
 	}
-	if words := p.Fields[vocab.Function]; doMostGoToAll(p, words) {
+	words := p.Fields[vocab.Function]
+	mayHaveSeveralWords := len(words) > 1 || xslices.Count(functionsOf(p), isDelivery) > 1 // which spares most logs a look at each message
+	if mayHaveSeveralWords && doMostGoToAll(p, words) {
 		asGroups := mapping.WithRole(group, words.Names()...).With(mapping.WithRole(vocab.Function.String(), words.Names()...))
 		a.Ask(&mapping.Question{
 			ID: "subscribers", Row: words[0].First, Text: "most messages have a delivery with each of several words",

@@ -3,7 +3,6 @@ package infer
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"unicode"
@@ -183,50 +182,6 @@ func mayMean(p *plan.Plan, row int, function string) bool {
 }
 
 func isDelivery(r plan.Request) bool { return r.Name == vocab.Poll }
-
-// proposeFunctions offers to read each unknown phrase as the one function word that it has, as "cache get" has "get".
-// The user must confirm that, since the other words could mean anything. It reports whether it has proposed something.
-func proposeFunctions(p *plan.Plan, rows []int, a *plan.Account) bool {
-	var best mapping.Mapping
-	kinds := []vocab.Kind{p.Kind}
-	if len(functionsOf(p)) == 0 {
-		kinds = append(kinds, vocab.Messages, vocab.Locks)
-	}
-	for _, kind := range kinds {
-		proposed := mapping.Mapping{Functions: map[string]string{}}
-		for _, row := range rows {
-			phrase := cell.Word(p.Fields[vocab.Function].At(row))
-			if function := vocab.FunctionWithin(kind, phrase); function != "" && functionOf(p, kind, phrase) == "" {
-				proposed.Functions[phrase] = function
-			}
-		}
-		// One word such as started says nothing about messages or locks.
-		functions := slices.Compact(slices.Sorted(maps.Values(proposed.Functions)))
-		isConvincing := kind == vocab.Requests || len(functions) > 1
-		if kind == vocab.Messages && !slices.Contains(functions, vocab.Send) { // an acknowledgement is then the only line of a send
-			replaceValues(proposed.Functions, vocab.Ack, vocab.Send)
-		}
-		if isConvincing && len(proposed.Functions) > len(best.Functions) {
-			best = proposed
-		}
-	}
-	if len(best.Functions) == 0 {
-		return false
-	}
-	a.Ask(&mapping.Question{
-		ID: "proposed functions", Row: rows[0], NeedsUser: true, IsProposal: true, Text: "some lines have no standard word for their function",
-		Choices: []mapping.Choice{{Text: "they mean this (correct it otherwise; none leaves a kind of line out)", Mapping: best}},
-	})
-	return true
-}
-
-func replaceValues(entries map[string]string, old, replacement string) {
-	for key, value := range entries {
-		if value == old {
-			entries[key] = replacement
-		}
-	}
-}
 
 // askAboutLine asks what the lines with a word mean. skip leaves them out, and use gives them the word as their function.
 func askAboutLine(p *plan.Plan, a *plan.Account, row int, word string, skip, use mapping.Mapping) {

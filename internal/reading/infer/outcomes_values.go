@@ -215,6 +215,7 @@ func (o *outcomeReader) endingOfError(s *signal, u signalValue) *ending {
 	text := cell.Word(u.value)
 	stated := vocab.Meanings[o.given.Words[text]]
 	observes := vocab.Observes(u.Name)
+	isEmptyRead := observes && !u.hasResult
 	isUnknownCode := !cell.IsFlag(u.value) && !strings.Contains(text, " ") && !lexicon.MayBeFailure(text)
 	switch m := o.given.MeaningOf(u.value); {
 	case m == vocab.Happened || (stated == 0 && cell.IsSuccess(u.value)):
@@ -227,7 +228,7 @@ func (o *outcomeReader) endingOfError(s *signal, u signalValue) *ending {
 		return means(weightOfError, vocab.Refused)
 	case !lexicon.MayBeFailure(text) && !cell.IsFlag(u.value) && o.usageOf(s).accompaniesResults(u.value):
 		return means(weightOfError, vocab.Uncertain, vocab.Happened) // it may be this program's word for no error
-	case observes && !u.hasResult && (lexicon.MayBeAbsence(text) || isUnknownCode):
+	case isEmptyRead && (lexicon.MayBeAbsence(text) || isUnknownCode):
 		return means(weightOfError, vocab.Uncertain, vocab.Absent)
 	case !observes && (lexicon.MayBeRefusal(text) || lexicon.MayBeAbsence(text)):
 		return means(weightOfError, vocab.Uncertain, vocab.Refused)

@@ -132,7 +132,8 @@ func wordsThatBeginTurns(p *plan.Plan) map[*plan.Function]bool {
 func askAboutReadsWithoutResults(p *plan.Plan, given mapping.Mapping, firsts []plan.Request, a *plan.Account) {
 	for _, r := range firsts {
 		isOtherRead := func(other plan.Request) bool { return other.Name == r.Name && other.Word != r.Word }
-		if r.Name != "read" || len(r.Result) == 0 || lexicon.MayBeFailure(r.Word) || !slices.ContainsFunc(firsts, isOtherRead) {
+		shouldHaveResult := r.Name == "read" && len(r.Result) > 0 && !lexicon.MayBeFailure(r.Word)
+		if !shouldHaveResult || !slices.ContainsFunc(firsts, isOtherRead) {
 			continue
 		}
 		word := mapping.ScopedWord(r.Word, r.Result[0].Name, "")

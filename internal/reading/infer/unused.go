@@ -24,7 +24,8 @@ func Unused(p *plan.Plan) []*table.Column {
 func isUnused(p *plan.Plan, c *table.Column) bool {
 	isReadByChecks := p.HasOwnNames && (histories.IsRoleAnswerField(c.Name) || c.Name == "final?")
 	hasBalance := slices.ContainsFunc(p.Accounts, func(account plan.BankAccount) bool { return account.Balance == c })
-	hasMeaning := !isFree(p, c) || isInValue(p, c) || p.HasWordsFor(c.Name) || hasBalance
+	isData := isInValue(p, c) || hasBalance
+	hasMeaning := !isFree(p, c) || isData || p.HasWordsFor(c.Name)
 	if isReadByChecks || hasMeaning {
 		return false
 	}
@@ -310,7 +311,8 @@ func offerToken(p *plan.Plan, c *table.Column) []mapping.Choice {
 	}
 	isCounter := setbacks > 0 && setbacks <= 1+steps/5 && lexicon.Unit(c.Name) == 0
 	hasCounter := p.Has(vocab.Token) || p.Has(vocab.Epoch)
-	if !isCounter || !c.Varies || hasCounter || describesHolders(p, c) {
+	mayBeToken := isCounter && c.Varies && !describesHolders(p, c)
+	if hasCounter || !mayBeToken {
 		return nil
 	}
 	return asRole(p, vocab.Token, "it is the fencing token", mapping.Possible, c)

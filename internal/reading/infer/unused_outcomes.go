@@ -39,7 +39,8 @@ func offerOutcome(p *plan.Plan, c *table.Column) (choices []mapping.Choice) {
 	isHTTP := !hasOtherNumbers && (hasSuccessCode || c.Count < len(p.Requests))
 	for _, v := range values {
 		isOtherCode := (areFlags || isStatus) && !slices.Contains(ofReads, v)
-		mayFail := isOtherCode || (isHTTP && vocab.StatusCodes[codeOf(v)] > vocab.Absent) || lexicon.MayBeFailure(cell.Word(v))
+		isErrorCode := isHTTP && vocab.StatusCodes[codeOf(v)] > vocab.Absent
+		mayFail := isOtherCode || isErrorCode || lexicon.MayBeFailure(cell.Word(v))
 		if mayFail && len(choices) < maxChoices && hasSuccessfulRequest(p, c, v, func(plan.Request) bool { return true }) {
 			word := c.Name + ":" + cell.Word(v)
 			choices = append(choices, asFailure(c, v, word), mapping.Choice{
@@ -50,9 +51,11 @@ func offerOutcome(p *plan.Plan, c *table.Column) (choices []mapping.Choice) {
 	}
 	// One role covers several values that report failures, also words that are unknown.
 	saysSuccess := slices.ContainsFunc(values, func(v histories.Value) bool { return p.MeaningOf(v) == vocab.Happened })
-	switch hasFailures := len(choices) > 1; {
+	hasFailures := len(choices) > 1
+	hasCodesForBoth := hasFailures && hasSuccessCode
+	switch {
 	case len(ofReads) > 1:
-	case areFlags || saysSuccess || (hasFailures && hasSuccessCode):
+	case areFlags || saysSuccess || hasCodesForBoth:
 		choices = append(choices, asRole(p, vocab.Outcome, "it says whether a request succeeded", mapping.Excuse, c)...)
 		if areFlags && !slices.ContainsFunc(ofReads, cell.IsTrue) {
 			choices = append(choices, asRole(p, vocab.Unknown, "it marks an unknown outcome", mapping.Excuse, c)...)

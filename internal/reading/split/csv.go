@@ -238,7 +238,9 @@ func (r *rowReader) nextOtherLine(columns int) string {
 	firstCell, _, _ := strings.Cut(text, string(r.comma))
 	isShort := strings.Count(text, string(r.comma))+1 < columns
 	isSentence := hasWords(firstCell) && !strings.Contains(text, string(r.comma)+`"`) && text[0] != '"'
-	isText := isShort && (strings.HasPrefix(text, "#") || isSentence || testProgress.MatchString(strings.TrimSpace(text)))
+	isProgress := isShort && testProgress.MatchString(strings.TrimSpace(text))
+	isRemark := strings.HasPrefix(text, "#") || isSentence
+	isText := isProgress || (isShort && isRemark)
 	if !isWhole || columns == 0 || !(isText || strings.HasPrefix(text, `{"`)) {
 		return ""
 	}
