@@ -152,6 +152,17 @@ func TestAnOldLeaderMayKeepItsRoleInALowerTerm(t *testing.T) {
 	})
 }
 
+func TestWorkWithAnOldTokenPassesOnlyIfTheUserSaysThatItIsRefused(t *testing.T) {
+	t.Parallel()
+	const before = "ts_s,node,event,token 1,a,elected,4 2,a,works,4 3,b,elected,5 4,b,works,5 "
+	const after = "6,a,resigned, 7,b,works,5 8,b,resigned,"
+	checkLockCases(t, []lockCase{
+		{"the old leader works on", before + "5,a,works,4 " + after, "", exitViolated, "both acted as leader"},
+		{"a resource refuses it", before + "5,a,works,4 " + after, "--model fenced-lock", exitHolds, "lower token"},
+		{"it only keeps its role", before + after, "", exitHolds, ""},
+	})
+}
+
 func TestALineWithoutItsInstanceIsNoFurtherInstance(t *testing.T) {
 	t.Parallel()
 	const log = "ts_s,instance,host,event 1,a,a,acquired 2,,a,released 3,b,b,acquired 4,b,b,released 5,a,a,acquired"

@@ -255,6 +255,11 @@ func (m *MeasuredElection) addTakeovers(tenures []*instanceTenure, key string, x
 		t := pair.measureTakeover(end, hasTokens)
 		t.Key = key
 		t.OfLock = m.OfLocks
+		// The instances' own log does not say whether a resource has refused their work, so only the user can excuse it.
+		isWorkExcused := !x.InstancesMayDie || x.termsFence
+		if t.Fencing == verdicts.Fenced && t.Work > 0 && !isWorkExcused {
+			t.Fencing = ""
+		}
 		if t.Overlapped && t.Fencing == "" {
 			t.Fencing = pair.fencingByTerms(x)
 		}
