@@ -56,7 +56,7 @@ func checkUsable(ctx context.Context, h *histories.History, log *histories.Log, 
 	if why == "" {
 		return checkInSteps(ctx, h, log, o)
 	}
-	usable.Notes = append(slices.Clip(h.Notes), verdicts.Note{Code: verdicts.CodeUnusableRecord, Text: why})
+	usable.Notes = append(slices.Clip(h.Notes), verdicts.Note{Code: histories.CodeUnusableRecord, Text: why})
 	v, err := checkInSteps(ctx, usable, log, o)
 	if errors.Is(err, ErrNothingChecked) {
 		return nil, errors.New(why) // no result fits, so the model or a field is probably the wrong one

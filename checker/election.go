@@ -38,7 +38,7 @@ func checkElection(h *histories.History, o Options) (*draft, error) {
 	v.warnOfElection(h, measured)
 	v.doubtLocks(measured, o)
 	if why := prepare.WhyEventTimeIsImpossible(h); why != "" {
-		v.Doubt(verdicts.CodeUnusableRecord, why)
+		v.Doubt(histories.CodeUnusableRecord, why)
 	}
 	return v, nil
 }

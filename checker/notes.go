@@ -13,7 +13,7 @@ import (
 
 // isMissingEvidence reports whether a code is a doubt that begins as a warning, since the code that notices it has no verdict yet.
 func isMissingEvidence(code verdicts.Code) bool {
-	return histories.IsDoubt(code) || slices.Contains([]verdicts.Code{verdicts.CodeUncheckedWork, verdicts.CodeUnusableRecord, verdicts.CodeInternalError}, code)
+	return histories.IsDoubt(code) || code == verdicts.CodeUncheckedWork || code == verdicts.CodeInternalError
 }
 
 func (v *draft) warnOfAll(notes []verdicts.Note) {

@@ -8,7 +8,6 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/internal/histories"
-	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestASuccessfulOperationMustHaveItsResult(t *testing.T) {
@@ -82,7 +81,7 @@ func TestATimeOfZeroAmongUnixTimesWithholdsAPass(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if v.Kept != c.want || v.Warns(verdicts.CodeUnusableRecord) == (c.want == checker.Holds) {
+		if v.Kept != c.want || v.Warns(histories.CodeUnusableRecord) == (c.want == checker.Holds) {
 			t.Errorf("%s: got %s with %v, want %s", c.story, v.Kept, v.Notes, c.want)
 		}
 	}

@@ -3,7 +3,7 @@ package main
 import (
 	"cmp"
 	"fmt"
-	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"maps"
 	"regexp"
 	"slices"
@@ -57,7 +57,7 @@ func (o *oracle) checkCountsOfOperations() {
 		o.expect("counts are shown", countsOfHistory.MatchString(tested) || countsOfRun.MatchString(tested), tested)
 	}
 	// A result that its model cannot use is left out, which this oracle does not follow.
-	hasUnusable := strings.Contains(o.outputs["json"], string(verdicts.CodeUnusableRecord))
+	hasUnusable := strings.Contains(o.outputs["json"], string(histories.CodeUnusableRecord))
 	if counts := countsOfHistory.FindStringSubmatch(tested); counts != nil && !hasUnusable {
 		// A failed operation and a read without a result say nothing, so they are not checked. A transaction always is.
 		unknown := h.count(func(op *plainOp) bool { return op.end.Type == "info" && op.call.F != "read" })

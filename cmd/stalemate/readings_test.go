@@ -46,7 +46,7 @@ func followHints(t *testing.T, text, refusal string) (answers []string) {
 		args := append([]string{"check", "-"}, strings.Split(strings.TrimSuffix(string(words), "\x00"), "\x00")...)
 		out, code := stalemate(t, text, args...)
 		asksAgain := offeredReading.MatchString(out) && !strings.Contains(out, flags)
-		if answerWords[code] != answer && !asksAgain {
+		if !strings.HasPrefix(answer, answerWords[code]) && !asksAgain {
 			t.Errorf("%swith %s: want %s, got\n%s", text, flags, answer, out)
 		}
 		answers = append(answers, answer)

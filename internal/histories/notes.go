@@ -1,5 +1,7 @@
 package histories
 
+import "slices"
+
 // A Code names the reason for a warning, a doubt or an error. Programs should act on codes, which
 // stay the same from release to release. Texts may change.
 type Code string
@@ -14,11 +16,13 @@ const (
 	CodeMiscounted Code = "miscounted"
 	// CodeInconclusiveLog marks a history whose source shows a sign of a fault that no event can express.
 	CodeInconclusiveLog Code = "inconclusive-log"
+	// CodeUnusableRecord means that a successful operation lacks the result that its model needs, or that a time cannot be true.
+	CodeUnusableRecord Code = "unusable-record"
 )
 
 // IsDoubt reports whether a code is one of the doubts about reading a history.
 func IsDoubt(code Code) bool {
-	return code == CodeTruncated || code == CodeMiscounted || code == CodeInconclusiveLog
+	return slices.Contains([]Code{CodeTruncated, CodeMiscounted, CodeInconclusiveLog, CodeUnusableRecord}, code)
 }
 
 // Warnings about reading a history. Each comment says why a pass is right despite the warning.

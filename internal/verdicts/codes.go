@@ -31,8 +31,6 @@ const (
 	CodeInternalError Code = "internal-error"
 	// CodeUncheckedWork means that the events "works" were ignored, because the history also has operations.
 	CodeUncheckedWork Code = "unchecked-work"
-	// CodeUnusableRecord means that a successful operation lacks the result that its model needs, or that a time cannot be true.
-	CodeUnusableRecord Code = "unusable-record"
 	// CodeFilesUnread means that a file that may be a history was not read, or that a run has lost a file or its end.
 	CodeFilesUnread Code = "files-unread"
 	// CodeUnsettled means that the nodes did not agree again in time, or that an election ended without a leader.

@@ -62,15 +62,15 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 	// Confirm calls the function on the other readings, and returns an error if they disagree with r.
 	// A dispute is about the first reading and one of another class, so the result of the latest such one is kept.
 	known := [2]Result{r}
-	agreement, err := read.Confirm(r.answerAndClass(), func(reading formats.Reading) (formats.Judgement, error) {
+	agreement, err := read.Confirm(r.judgement(), func(reading formats.Reading) (formats.Judgement, error) {
 		other := judgeReading(reading)
-		if !reading.IsDoubt && other.answerAndClass().Class != r.answerAndClass().Class {
+		if !reading.IsDoubt && other.judgement().Class != r.judgement().Class {
 			known[1] = other
 		}
 		if ctx.Err() != nil && other.Answer() != verdicts.Violated {
 			return formats.Judgement{}, ErrInterrupted
 		}
-		return other.answerAndClass(), nil
+		return other.judgement(), nil
 	})
 	switch {
 	case err == nil:
@@ -150,13 +150,9 @@ func (r *Result) markRoutineNotes(read formats.Result) {
 	})
 }
 
-// answerAndClass returns the part of the result that is compared between readings.
-func (r *Result) answerAndClass() formats.Judgement {
-	j := formats.Judgement{Answer: formats.AnswerOf(r.Answer(), r.Err)}
-	if r.Err == nil {
-		j.Class = r.Verdict.Class
-	}
-	return j
+// judgement returns the part of the result that is compared between readings.
+func (r *Result) judgement() formats.Judgement {
+	return formats.JudgementOf(r.Answer(), r.Verdict, r.Err)
 }
 
 // refreshUndecidedLeaderFindings applies the requirements again if a condition about leaders is

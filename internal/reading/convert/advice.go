@@ -52,7 +52,7 @@ func (r *reading) adviseOnFunctions() string {
 	given := slices.Collect(maps.Values(r.options.Functions))
 	for _, name := range r.history.Functions[:min(len(r.history.Functions), maxWords)] {
 		if !functions.Named(name).Known() && !slices.Contains(given, name) {
-			flags.Functions[name] = "FUNCTION"
+			flags.Functions[name] = mapping.AnyFunction
 		}
 	}
 	if len(flags.Functions) == 0 || r.isDirect {

@@ -3,12 +3,14 @@ package convert
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/infer"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/plan"
 	"github.com/stalemate-io/stalemate/internal/reading/table"
@@ -24,6 +26,8 @@ type Screen struct {
 	file  string
 	line  int
 	lines []string
+	// legend follows the points.
+	legend string
 }
 
 // An OpenPoint is a question with what is known about its choices.
@@ -59,6 +63,10 @@ func (s Screen) Ask(headline string, points []OpenPoint) error {
 			}
 		}
 	}
+	text.WriteString(s.legend)
+	if len(points) > 1 && points[0].Answers != nil {
+		text.WriteString("\nEach answer assumes the first choice of the other points.")
+	}
 	text.WriteString("\nAdd the flags of one choice for each point. With --save-mapping FILE they are saved for --mapping FILE.")
 	return &histories.InputError{File: s.file, Line: s.line, Message: text.String(), Code: histories.CodeDoubtful}
 }
@@ -66,31 +74,51 @@ func (s Screen) Ask(headline string, points []OpenPoint) error {
 // refuseUntilAnswered returns the error for files that cannot be read without the user. It also lists all questions that
 // could come next, so that one answer is enough.
 func (r *reading) refuseUntilAnswered() error {
-	shown, proposal := r.withProposals()
+	shown, proposals := r.withProposals()
 	questions := shown.account.Questions
-	if proposal != nil {
-		questions = slices.Insert(questions, 0, proposal)
-	}
 	needed := xslices.Filter(questions, func(q *mapping.Question) bool { return q.NeedsUser })
 	others := xslices.Filter(questions, func(q *mapping.Question) bool { return !q.NeedsUser && !q.IsDoubt() })
-	questions = slices.Concat(needed, others)
-	return shown.screen(questions).Ask("the file cannot be read without your help", untried(questions))
+	questions = slices.Concat(proposals, needed, others)
+	s := shown.screen(questions)
+	if slices.ContainsFunc(questions, asksForFunction) {
+		s.legend = "\n" + legendOfFunctions + describeFieldsWithoutRoles(shown.plan, questions)
+	}
+	return s.Ask("the file cannot be read without your help", untried(questions))
 }
 
-// withProposals returns the reading for a user who confirms all proposals, and these as one question, or nil.
-func (r *reading) withProposals() (confirmed *reading, all *mapping.Question) {
-	next := xslices.Find(r.account.Questions, func(q *mapping.Question) bool { return q.IsProposal })
-	if next == nil {
-		return r, nil
+func asksForFunction(q *mapping.Question) bool {
+	return slices.ContainsFunc(q.Choices, func(c mapping.Choice) bool {
+		return slices.Contains(slices.Collect(maps.Values(c.Functions)), mapping.AnyFunction)
+	})
+}
+
+// describeFieldsWithoutRoles names the fields that no question is about. What they may mean depends on the functions, so
+// it could otherwise be asked only on a second screen.
+func describeFieldsWithoutRoles(p *plan.Plan, questions []*mapping.Question) string {
+	names := slices.DeleteFunc(infer.WithoutRoles(p).Names(), func(name string) bool {
+		return slices.ContainsFunc(questions, func(q *mapping.Question) bool { return q.Field == name })
+	})
+	if len(names) == 0 {
+		return ""
 	}
-	proposed := &next.Choices[0].Mapping
-	confirmed = &reading{options: r.options.withChoices(*proposed), records: r.records, account: new(plan.Account)}
-	confirmed.plan, _ = r.records.decide(confirmed.options.Settings, confirmed.account) // an error comes again after the answer
-	confirmed, later := confirmed.withProposals()
-	if later != nil {
-		*proposed = proposed.With(later.Choices[0].Mapping)
+	return fmt.Sprintf("\nThese fields have no role: %s. Add --ignore NAME for each that does not matter, and otherwise --field ROLE=NAME:\n%s",
+		vocab.ListFirstNames(names), legendOfRoles)
+}
+
+// withProposals returns the reading for a user who confirms all proposals, and these proposals.
+func (r *reading) withProposals() (confirmed *reading, proposals []*mapping.Question) {
+	const maxProposals = 4
+	for confirmed = r; len(proposals) < maxProposals; {
+		next := xslices.Find(confirmed.account.Questions, func(q *mapping.Question) bool { return q.IsProposal })
+		if next == nil {
+			break
+		}
+		proposals = append(proposals, next)
+		confirmed = &reading{options: confirmed.options.withChoices(next.Choices[0].Mapping), records: r.records, account: new(plan.Account)}
+		confirmed.options.IsTentative = true
+		confirmed.plan, _ = r.records.decide(confirmed.options.Settings, confirmed.account) // an error comes again after the answer
 	}
-	return confirmed, next
+	return confirmed, proposals
 }
 
 func untried(questions []*mapping.Question) []OpenPoint {

@@ -32,10 +32,6 @@ var knownLogs = []struct {
 	{regexp.MustCompile(`"[A-Z]+ /\S* HTTP/[\d.]+" \d{3} `), "this is an access log like that of nginx; set --mapping examples/logs/nginx.yaml"},
 }
 
-const namesOfParts = "client, key, value, expected, duration, status and node for requests; topic, partition, offset, value and group for messages; " +
-	"instance, lock, token and ttl for locks; instance and term for elections; time if the part is the time of the line. Add the unit of a plain number, as in ttl_ms. " +
-	"See stalemate help fields for more. A part with any other name is ignored."
-
 // adviseOnSentences returns a command that reads the files if their lines are sentences, and otherwise "".
 func (in *input) adviseOnSentences(r *reading) string {
 	hasKnownFormat := len(r.options.Patterns) > 0 || r.options.Format != histories.Auto || r.records.isUntimed
@@ -108,8 +104,8 @@ func describeTemplates(command string, sentences []string, groups []templates.Te
 		}
 		// The first word of "load test started" looks like a function too, so the user confirms each phrase.
 		if vocab.FunctionOf(kind, t.Words) == "" || strings.Contains(t.Words, " ") {
-			flags.Functions = map[string]string{t.Words: "FUNCTION"}
-			unknownWords = "\nFor FUNCTION, put what the line says: " + functionsForUser + ", or none to leave such lines out."
+			flags.Functions = map[string]string{t.Words: mapping.AnyFunction}
+			unknownWords = "\n" + legendOfFunctions
 		}
 		arguments = append(arguments, flags.FormatFlags())
 	}
@@ -117,7 +113,7 @@ func describeTemplates(command string, sentences []string, groups []templates.Te
 		fmt.Fprintf(&text, "\nThe command below then shows the other %d kinds.", len(groups)-maxKinds)
 	}
 	fmt.Fprintf(&text, "\nName the parts in this command, and run it:\n  %s", strings.Join(arguments, " \\\n    "))
-	fmt.Fprintf(&text, "\nFor NAME, put %s%s", namesOfParts, unknownWords)
+	text.WriteString("\n" + legendOfParts + unknownWords)
 	text.WriteString("\nWith --save-mapping FILE the flags are saved for --mapping FILE.")
 	return text.String()
 }
@@ -129,5 +125,3 @@ func likeliestKind(groups []templates.Template) vocab.Kind {
 	}
 	return slices.MaxFunc([]vocab.Kind{vocab.Requests, vocab.Locks, vocab.Messages}, func(a, b vocab.Kind) int { return known(a) - known(b) })
 }
-
-const functionsForUser = "read, write, delete, cas, increment or decrement; send, or poll for the one line that counts as the delivery of a message; drain if the queue is empty; acquired, renewed, works or released; leads or follows"

@@ -1,10 +1,12 @@
 package formats
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
@@ -17,36 +19,44 @@ const (
 	fails     Answer = "FAIL"
 	undecided Answer = "UNDECIDED"
 	// unproven is the answer for a reading that fails, but whose Doubt does not.
-	unproven       Answer = "UNDECIDED BY ITS TIMES"
+	unproven Answer = "UNDECIDED BY ITS TIMES"
+	// failsLess is the answer for a reading that fails, but in which some findings of the first one are gone.
+	failsLess      Answer = "FAIL WITH FEWER FINDINGS"
 	nothingChecked Answer = "NOTHING TO CHECK"
 	refusedInput   Answer = "AN ERROR"
 	// damagedLine is the answer for a reading in which a line lacks a part. That does not speak against the reading.
 	damagedLine Answer = "AN ERROR IN ONE LINE"
+	// undecidedByDamage is like damagedLine for a reading that can still be checked.
+	undecidedByDamage Answer = "UNDECIDED BY A DAMAGED LINE"
 )
 
-// A Judgement is the answer about one reading, and the class of its verdict if it has one.
+// A Judgement is what is compared between the readings. Only Answer is set if the check gave no verdict.
 type Judgement struct {
 	Answer Answer
 	Class  verdicts.Class
+	// findings counts what went wrong, and reads the results that were checked.
+	findings, reads int
+	// isDamaged is set if a line lacks a part.
+	isDamaged bool
+}
+
+// JudgementOf returns the judgement for a check that may have failed. a is the answer that the user gets.
+func JudgementOf(a verdicts.Answer, v *verdicts.Verdict, err error) Judgement {
+	switch {
+	case errors.Is(err, checker.ErrNothingChecked):
+		return Judgement{Answer: nothingChecked}
+	case err != nil:
+		return Judgement{}
+	}
+	answers := map[verdicts.Answer]Answer{verdicts.Holds: passes, verdicts.Violated: fails}
+	return Judgement{
+		Answer: cmp.Or(answers[a], undecided), Class: v.Class,
+		findings: len(v.Anomalies) + len(v.Episodes), reads: v.Reads, isDamaged: v.Warns(histories.CodeUnusableRecord),
+	}
 }
 
 // A Judge checks one reading. The answer is "" if no model can check it. It returns an error only if it was interrupted.
 type Judge func(Reading) (Judgement, error)
-
-// AnswerOf returns the answer of a check that may have failed.
-func AnswerOf(a verdicts.Answer, err error) Answer {
-	switch {
-	case errors.Is(err, checker.ErrNothingChecked):
-		return nothingChecked
-	case err != nil:
-		return ""
-	case a == verdicts.Holds:
-		return passes
-	case a == verdicts.Violated:
-		return fails
-	}
-	return undecided
-}
 
 // Checking returns the judge that only checks a history, without a policy.
 func Checking(ctx context.Context, o checker.Options) Judge {
@@ -54,9 +64,9 @@ func Checking(ctx context.Context, o checker.Options) Judge {
 		o.Default = r.Initial
 		v, err := checker.CheckWithLog(ctx, r.History, nil, o)
 		if err != nil {
-			return Judgement{Answer: AnswerOf("", err)}, ctx.Err()
+			return JudgementOf("", nil, err), ctx.Err()
 		}
-		return Judgement{AnswerOf(v.Answer(), nil), v.Class}, ctx.Err()
+		return JudgementOf(v.Answer(), v, nil), ctx.Err()
 	}
 }
 

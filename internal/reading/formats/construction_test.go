@@ -42,6 +42,20 @@ func TestLogsOfEveryKindGetTheTruthOrAQuestion(t *testing.T) {
 	}
 }
 
+// These seeds lie beyond the default scale. In the first three, a damaged value has a random name or a random word.
+func TestRareLogsGetTheTruthOrAQuestion(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		kind string
+		seed uint64
+	}{{"transactions", 957}, {"tokens", 719}, {"tokens", 867}, {"set", 816}} {
+		log := formatstest.NewLog(c.kind, c.seed)
+		if _, complaint := patientUser(t).review(log, withMappingFile(t, t.TempDir(), log.Mapping)); complaint != "" {
+			t.Errorf("%s, seed %d: %s", c.kind, c.seed, complaint)
+		}
+	}
+}
+
 // review returns the answer for a log without flags, and what is wrong with that or with the attempts that follow.
 // own has the mapping of the log.
 func (u user) review(log formatstest.Log, own convert.Options) (answer formats.Answer, complaint string) {

@@ -40,9 +40,9 @@ func (s *readingSearch) compareClasses(q *mapping.Question, c mapping.Choice, pa
 	ifOther := fmt.Sprintf("if %s (%s)", c.Text, parent.chosen.With(c.Mapping).FormatFlags())
 	const text = "%s. It only lags %s, and it diverges %s"
 	switch {
-	case s.class == verdicts.ClassOrderedLag && otherClass == verdicts.ClassDivergent:
+	case s.judged.Class == verdicts.ClassOrderedLag && otherClass == verdicts.ClassDivergent:
 		s.dispute = &Dispute{fmt.Sprintf(text, english.Capitalized(q.Text), ifFirst, ifOther), first, other}
-	case s.class == verdicts.ClassDivergent && otherClass == verdicts.ClassOrderedLag:
+	case s.judged.Class == verdicts.ClassDivergent && otherClass == verdicts.ClassOrderedLag:
 		s.dispute = &Dispute{fmt.Sprintf(text, english.Capitalized(q.Text), ifOther, ifFirst), other, first}
 	}
 }

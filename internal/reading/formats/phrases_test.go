@@ -110,6 +110,75 @@ ts_ms=3 msg="consumed order" value=m1 topic=t offset=1
 	})
 }
 
+func TestTheFirstScreenHasAllThatALogNeeds(t *testing.T) {
+	const templates = `t_ms=1 tpl="Added {N} to {W}" amount=5 wallet=a took_ms=1
+t_ms=3 tpl="Total of {W} is {B}" sum=5 wallet=a took_ms=1
+t_ms=5 tpl="Added {N} to {W}" amount=2 wallet=b took_ms=1
+t_ms=7 tpl="Total of {W} is {B}" sum=2 wallet=b took_ms=1
+`
+	const ofTemplates = `{field: {f: tpl, output: sum, key: wallet, return: t_ms}, function: {"Added {N} to {W}": increment, "Total of {W} is {B}": read}}`
+	expectOneQuestion(t, []logWithQuestion{
+		{
+			name: "an id pairs the lines, and a response has no function",
+			text: `ts_ms=0 msg="going out" rid=x action=put value=1
+ts_ms=1 msg="going out" rid=y action=get
+ts_ms=2 msg="came back" rid=x
+ts_ms=3 msg="came back" rid=y value=1
+ts_ms=4 msg="going out" rid=z action=put value=2
+ts_ms=5 msg="it timed out" rid=z
+`,
+			flags:  "--field id=rid,type=msg --word 'came back=return,going out=call,it timed out=unknown'",
+			answer: "{field: {id: rid, type: msg}, word: {came back: return, going out: call, it timed out: unknown}}",
+			want:   passes,
+		},
+		{
+			name:   "an unknown word stands beside a missing role",
+			text:   rows("msg,zork,start_ms,end_ms put,1,0,1 put,2,2,3 hit,1,4,5"),
+			flags:  "--function hit=FUNCTION",
+			answer: "{field: {value: zork}, function: {hit: read}}",
+			want:   fails,
+		},
+		{
+			name:   "a field with one known word has the function",
+			text:   rows("msg,rpc,value,start_ms,end_ms done,Put,1,0,1 done,Put,2,2,3 done,Range,1,4,5"),
+			flags:  "--function Range=FUNCTION",
+			answer: "{field: {f: rpc}, function: {Range: read}}",
+			want:   fails,
+		},
+		{
+			name:   "a message is received again, but deleted once",
+			text:   rows("ts_ms,event,value 0,sent,a 1,received,a 2,received,a 3,purged,a 4,sent,b 5,received,b 6,purged,b"),
+			flags:  "--function purged=poll,received=none",
+			answer: "function: {purged: poll, received: none}",
+			want:   passes,
+		},
+		{
+			name:   "some lines of an election name the leader",
+			text:   rows("ts_s,node,msg,leader,term 1,a,crowned,,1 2,b,obeys,a,1 3,a,retired,,1 4,b,crowned,,2"),
+			flags:  "--function crowned=FUNCTION",
+			answer: "function: {crowned: leads, obeys: follows, retired: resigns}",
+			want:   passes,
+		},
+		{name: "the phrases of an unknown field", text: templates, flags: "--function 'Added {N} to {W}=FUNCTION'", answer: ofTemplates, want: passes},
+		{name: "the side of a time beside unknown phrases", text: templates, flags: "--field return=t_ms", answer: ofTemplates, want: passes},
+		{name: "the fields beside unknown phrases", text: templates, flags: "no role: amount, wallet, sum.", answer: ofTemplates, want: passes},
+		{
+			name:   "polls have no function",
+			text:   rows("ts_s,asked,named,epoch 1,a,a,1 2,b,a,1 3,a,b,2 4,b,a,2"),
+			flags:  "--field leader=LEADER,node=NODE",
+			answer: "field: {leader: named}",
+			want:   fails,
+		},
+		{
+			name:   "unknown lines remove some findings of a failure",
+			text:   rows("ts_s,instance,event,token,ttl 1,a,acquired,5,9s 2,a,zork,, 3,b,acquired,6,9s 4,b,zork,, 5,a,acquired,4,9s 6,a,zork,,"),
+			flags:  "FAIL WITH FEWER FINDINGS if it gives up the lock",
+			answer: "function: {zork: released}",
+			want:   fails,
+		},
+	})
+}
+
 func TestAnUnusedFieldThatChangesTheAnswerIsAskedAbout(t *testing.T) {
 	expectOneQuestion(t, []logWithQuestion{
 		{

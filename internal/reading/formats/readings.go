@@ -36,7 +36,8 @@ type Agreement struct {
 // Confirm checks the other readings: first each choice alone, and then combinations. first is the answer for r.History.
 // If a reading gives another answer, the error shows all open points with their flags.
 func (r Result) Confirm(first Judgement, judge Judge) (Agreement, error) {
-	s := readingSearch{first: r, answer: cmp.Or(first.Answer, refusedInput), class: first.Class, judge: judge, tried: map[string]Answer{}}
+	first.Answer = cmp.Or(first.Answer, refusedInput)
+	s := readingSearch{first: r, judged: first, judge: judge, tried: map[string]Answer{}}
 	s.branches = []branch{{questions: r.Questions}}
 	for i := 0; len(s.branches) > 0 && !s.hasTriedEnough(); i++ {
 		next := s.branches[0]
@@ -63,12 +64,14 @@ type branch struct {
 	// isFarFetched is set if some choice is not plausible. A further one can then break almost any history, so it counts
 	// only as an excuse.
 	isFarFetched bool
+	// depth is the number of its choices.
+	depth int
 }
 
 type readingSearch struct {
-	first  Result
-	answer Answer
-	class  verdicts.Class // of the first reading
+	first Result
+	// judged is the judgement of the first reading.
+	judged Judgement
 	judge  Judge
 	// tried has the answers of the other readings, by their flags. An answer is "" if it does not count.
 	tried map[string]Answer
@@ -87,7 +90,7 @@ func (s *readingSearch) tryOtherChoices(b branch, isCombination bool) (points []
 		if isCombination && s.hasTriedEnough() {
 			break
 		}
-		point := convert.OpenPoint{Question: q, Answers: []string{string(s.answer)}, Beside: b.chosen}
+		point := convert.OpenPoint{Question: q, Answers: []string{string(s.judged.Answer)}, Beside: b.chosen}
 		for _, c := range q.Choices[1:] {
 			if b.isFarFetched && c.Support != mapping.Doubt {
 				c.Support = mapping.Excuse
@@ -120,7 +123,11 @@ func (s *readingSearch) answerFor(parent branch, q *mapping.Question, c mapping.
 	if err != nil {
 		return "", err
 	}
-	next := branch{chosen: chosen, questions: got.Questions, isFarFetched: c.Support != mapping.Plausible}
+	hasFewerFindings := s.judged.Answer == fails && judged.Answer == fails && judged.findings < s.judged.findings
+	if hasFewerFindings && q.IsAboutLines {
+		judged.Answer = failsLess
+	}
+	next := branch{chosen: chosen, questions: got.Questions, isFarFetched: c.Support != mapping.Plausible, depth: parent.depth + 1}
 	if !counts(c.Support, judged.Answer) {
 		// The choice may count together with another one, as a lease does with the right unit.
 		s.addBranch(next, c)
@@ -128,7 +135,7 @@ func (s *readingSearch) answerFor(parent branch, q *mapping.Question, c mapping.
 		return "", nil
 	}
 	s.tried[flags] = judged.Answer
-	if judged.Answer == s.answer {
+	if judged.Answer == s.judged.Answer {
 		s.agreeing++
 		s.addBranch(next, c)
 		s.compareClasses(q, c, parent, got.reading(), judged.Class)
@@ -138,11 +145,15 @@ func (s *readingSearch) answerFor(parent branch, q *mapping.Question, c mapping.
 
 // addBranch queues a branch. One whose last choice gives a role comes first, since a log may need several of these.
 func (s *readingSearch) addBranch(b branch, last mapping.Choice) {
-	if len(last.Fields) > 0 {
+	// Enough far-fetched choices together can excuse any failure.
+	const maxFarFetched = 3
+	switch {
+	case b.isFarFetched && b.depth >= maxFarFetched:
+	case len(last.Fields) > 0:
 		s.branches = slices.Insert(s.branches, 0, b)
-		return
+	default:
+		s.branches = append(s.branches, b)
 	}
-	s.branches = append(s.branches, b)
 }
 
 func (s *readingSearch) readAndJudge(chosen mapping.Mapping) (Result, Judgement, error) {
@@ -150,7 +161,7 @@ func (s *readingSearch) readAndJudge(chosen mapping.Mapping) (Result, Judgement,
 	if bad, isUnfit := errors.AsType[*histories.InputError](err); isUnfit {
 		// A sentence that is read without its parts lacks them by no accident.
 		isDamaged := bad.Code == histories.CodeMissingPart && len(chosen.Patterns) == 0
-		if isDamaged && s.answer == fails {
+		if isDamaged && s.judged.Answer == fails {
 			return Result{}, Judgement{Answer: damagedLine}, nil
 		}
 		return Result{}, Judgement{Answer: refusedInput}, nil
@@ -160,6 +171,10 @@ func (s *readingSearch) readAndJudge(chosen mapping.Mapping) (Result, Judgement,
 	}
 	judged, err := s.judge(Result{got}.reading())
 	judged.Answer = cmp.Or(judged.Answer, refusedInput)
+	hasLittleDamage := judged.isDamaged && 2*judged.reads >= s.judged.reads
+	if judged.Answer == undecided && hasLittleDamage && s.judged.Answer != undecided {
+		judged.Answer = undecidedByDamage
+	}
 	if err != nil || judged.Answer != fails {
 		return Result{got}, judged, err
 	}
@@ -178,16 +193,16 @@ func (s *readingSearch) mayMatter(c mapping.Choice) bool {
 	// Who made an operation does not matter for linearizability. But in a log of locks, for example, it
 	// decides which operations there are.
 	isAboutSessions := c.Fields["node"]+c.Fields["process"] != "" && !s.first.IsTranslated()
-	cannotBreakPass := c.Support == mapping.Excuse || (isAboutSessions && s.class == verdicts.ClassLinearizable)
-	return s.answer != passes || !cannotBreakPass
+	cannotBreakPass := c.Support == mapping.Excuse || (isAboutSessions && s.judged.Class == verdicts.ClassLinearizable)
+	return s.judged.Answer != passes || !cannotBreakPass
 }
 
 // counts reports whether the answer for a choice counts.
 func counts(support mapping.Support, answer Answer) bool {
-	excuses := answer == passes || answer == unproven || answer == damagedLine
+	excuses := slices.Contains([]Answer{passes, unproven, damagedLine, undecidedByDamage}, answer)
 	switch support {
 	case mapping.Possible:
-		return excuses || answer == fails
+		return excuses || answer == fails || answer == failsLess
 	case mapping.Excuse:
 		return excuses
 	default:

@@ -22,9 +22,7 @@ func decideArguments(p *plan.Plan, given mapping.Mapping, a *plan.Account) error
 	if p.Kind&(vocab.Requests|vocab.Messages) == 0 {
 		return nil
 	}
-	for _, c := range freeColumns(p) {
-		askWhetherLinesAreEvents(p, c, a)
-	}
+	askWhetherRequestsHaveTwoLines(p, given, a)
 	findSteps(p)
 	p.Accounts = findAccounts(p)
 	setArguments(p, given)

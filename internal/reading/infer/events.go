@@ -3,7 +3,6 @@ package infer
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
@@ -140,53 +139,4 @@ func hasReturnsWithoutCalls(p *plan.Plan) bool {
 		}
 	}
 	return balance < 0
-}
-
-// askWhetherLinesAreEvents asks about a field that may tell calls from returns: it has words for both, or each client's
-// lines take turns in it.
-func askWhetherLinesAreEvents(p *plan.Plan, c *table.Column, a *plan.Account) {
-	values := c.Distinct(maxTypes)
-	if p.HasSpans() || len(values) < 2 || len(values) == maxTypes {
-		return
-	}
-	call := xslices.Find(values, func(v histories.Value) bool { return p.EventMeaning(v) == vocab.Called })
-	hasReturns := slices.ContainsFunc(values, func(v histories.Value) bool { return p.EventMeaning(v) > vocab.Called })
-	if call.IsNil() || !hasReturns {
-		call = values[0]
-		if p.Kind != vocab.Requests || !alternates(p, c, call) {
-			return
-		}
-	}
-	asEvents := mapping.WithRole(vocab.Type.String(), c.Name)
-	for _, v := range values {
-		asEvents = asEvents.With(mapping.WithWord(cell.Word(v), vocab.MeaningNames[max(p.EventMeaning(v), vocab.Returned)]))
-	}
-	a.Ask(&mapping.Question{
-		ID: "field " + c.Name, Field: c.Name, Row: c.First, NeedsUser: true, Text: "the field " + c.Name + " may tell calls from returns",
-		Choices: []mapping.Choice{
-			{Text: "it does", Mapping: asEvents.With(mapping.WithWord(cell.Word(call), "call"))},
-			{Text: "it does not matter", Mapping: mapping.Ignoring(c.Name)},
-		},
-	})
-}
-
-// alternates reports whether each line with some value in a column is followed by a line of its client with another.
-func alternates(p *plan.Plan, c *table.Column, call histories.Value) bool {
-	open := map[histories.Value]*plan.Function{}
-	pairs := 0
-	for _, r := range p.Requests {
-		client := p.Get(r, vocab.Process)
-		isCall := c.At(int(r.Call)) == call
-		switch {
-		case r.IsMarker():
-		case isCall && open[client] == nil:
-			open[client] = r.Function
-		case !isCall && open[client] == r.Function:
-			open[client] = nil
-			pairs++
-		default:
-			return false
-		}
-	}
-	return pairs > 1 || (pairs == 1 && vocab.HasStandardName(c.Name, vocab.Type))
 }

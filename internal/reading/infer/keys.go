@@ -94,8 +94,7 @@ func askWhetherStatementsHaveKeys(p *plan.Plan, given mapping.Mapping, a *plan.A
 	}
 	firsts := functionsOf(p)
 	at := slices.IndexFunc(firsts, func(r plan.Request) bool {
-		isAlike := func(other plan.Request) bool { return other.Name == r.Name && other.Word != r.Word }
-		return given.Functions[r.Word] == "" && hasVariableParts(r.Word) && slices.ContainsFunc(firsts, isAlike)
+		return given.Functions[r.Word] == "" && hasVariableParts(r.Word) && hasOtherWord(firsts, r)
 	})
 	if at < 0 {
 		return

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
@@ -180,7 +181,7 @@ func decideKind(p *plan.Plan, given mapping.Mapping, a *plan.Account) error {
 	hasValues := hasStandardField(p, vocab.Requests, vocab.Value)
 	isAboutLeaders := best.kind != vocab.Requests && !hasValues && !p.HasOwnNames
 	switch roles := findPolledRoles(p); {
-	case isAboutLeaders && best.total == best.lines[vocab.Poll] && namesLeaders(p):
+	case isAboutLeaders && best.total == best.lines[vocab.Poll] && arePolls(p, named):
 		best = candidate{kind: vocab.Polls}
 	case isAboutLeaders && roles.total > best.total:
 		best = roles
@@ -219,8 +220,17 @@ func withFallbacks(p *plan.Plan, field, named table.Field) table.Field {
 	return field
 }
 
-func namesLeaders(p *plan.Plan) bool {
-	return p.Has(vocab.Leader) || slices.ContainsFunc(candidatesOf(p, ruleFor(vocab.Leader)), func(c *table.Column) bool { return passes(p, vocab.Names, c) })
+// leaderField returns the columns that name a leader, also before they have that role.
+func leaderField(p *plan.Plan) table.Field {
+	named := xslices.Filter(candidatesOf(p, ruleFor(vocab.Leader)), func(c *table.Column) bool { return passes(p, vocab.Names, c) })
+	return slices.Concat(p.Fields[vocab.Leader], named)
+}
+
+// arePolls reports whether the lines name leaders. If they have words of their own, most must, since the log of an
+// election also has some such lines.
+func arePolls(p *plan.Plan, words table.Field) bool {
+	namesLeaders := func(c *table.Column) bool { return len(words) == 0 || 2*c.Count > words[0].Count }
+	return p.Has(vocab.Leader) || slices.ContainsFunc(leaderField(p), namesLeaders)
 }
 
 // findPolledRoles returns the candidate in which each line has the role that a node said it had.

@@ -106,7 +106,7 @@ func decideCounter(p *plan.Plan, role vocab.Role, given mapping.Mapping, a *plan
 		a.Ask(q)
 	}
 	if len(s.numbers) > 0 && s.firstWithout != nil {
-		a.Doubt("the grant in line %d has no number in %s, although others have one; the log cannot show that it was higher than the one before",
+		a.Damage("the grant in line %d has no number in %s, although others have one; the log cannot show that it was higher than the one before",
 			p.Table.Line(s.firstWithout.Last()), counter.Field)
 	}
 	return counter, nil

@@ -38,25 +38,28 @@ var meanings = map[vocab.Kind][]mapping.Choice{
 		{Text: "it says that the queue is empty", Mapping: mapping.WithFunction("", vocab.Drain)},
 	},
 	vocab.Polls:    {{Text: "it is a poll", Mapping: mapping.WithFunction("", vocab.Poll)}},
-	vocab.Requests: {{Text: functionAdvice, Mapping: mapping.WithFunction("", "FUNCTION")}},
+	vocab.Requests: {{Text: "they stand for FUNCTION", Mapping: mapping.WithFunction("", mapping.AnyFunction)}},
 }
 
-const functionAdvice = "FUNCTION is read, write, delete, cas, increment, decrement or another function of a model; send or poll for a message; acquired, works or released for a lock; leads or resigns for an election"
-
-func askAboutOtherLines(p *plan.Plan, _ mapping.Mapping, a *plan.Account) error {
+func askAboutOtherLines(p *plan.Plan, given mapping.Mapping, a *plan.Account) error {
 	rows := otherRows(p)
 	if len(rows) == 0 {
 		return nil
 	}
 	hasRequests := len(functionsOf(p)) > 0
-	if !p.Has(vocab.Function) && !hasRequests {
-		askForField(a, rows[0], vocab.Function, "no field is known to say what each line does", freeColumns(p))
+	if !hasRequests && !given.IsRoleGiven(vocab.Function.String()) && askForFunctionField(p, rows[0], a) {
 		return nil
+	}
+	if !hasRequests && p.Has(vocab.Duration) && p.Has(vocab.Time) && !isStampedByLogger(p) {
+		askForSide(p, rows[0], a)
 	}
 	text := slices.Concat(p.Fields[vocab.Function], p.Table.Find(vocab.Unmatched))
 	isRelevant := relevanceTest(p, text)
+	// While the user has yet to name the key or the value, any line with a word may turn out to have one.
+	areRolesKnown := !p.IsTentative && !needsUser(a)
 	var words table.Dictionary[string]
 	var wordRows []int
+	lines := map[string]int{}
 	var sentences []string
 	var sentenceRows []int
 	for _, row := range rows {
@@ -64,14 +67,17 @@ func askAboutOtherLines(p *plan.Plan, _ mapping.Mapping, a *plan.Account) error 
 		word := wordOf(v)
 		isOperation := isPresent(v) && column == 0 && p.Kind == vocab.Requests && !isText(text[column])
 		isSentence := isPresent(v) && (text[column].Name == vocab.Unmatched || hasVariableParts(word))
+		mayBeLeftOut := hasRequests && !isOperation && (areRolesKnown || v.IsNil())
 		switch {
-		case hasRequests && !isOperation && !isRelevant(row):
+		case mayBeLeftOut && !isRelevant(row):
 			a.LeaveOut("lines that are no requests", 1)
+		case !areRolesKnown && functionOf(p, p.Kind, word) != "": // only its type is unknown, which has its own question
 		case isSentence:
 			sentence, _ := v.AsString()
 			sentences = append(sentences, cmp.Or(sentence, word))
 			sentenceRows = append(sentenceRows, row)
 		default:
+			lines[word]++
 			if number, isNew := words.Number(word); isNew && number < maxLineKinds {
 				wordRows = append(wordRows, row)
 			}
@@ -81,11 +87,15 @@ func askAboutOtherLines(p *plan.Plan, _ mapping.Mapping, a *plan.Account) error 
 		return nil
 	}
 	for i, row := range wordRows {
-		askAboutLine(p, a, row, words.Values[i], mapping.WithFunction(words.Values[i], vocab.None), mapping.Mapping{})
+		word := words.Values[i]
+		askAboutLines(p, lineKind{word: word, row: row, count: lines[word], skip: mapping.WithFunction(word, vocab.None)}, a)
 	}
 	groups := templates.Group(sentences)
 	for _, t := range groups[:min(len(groups), maxLineKinds)] {
-		askAboutLine(p, a, sentenceRows[t.First], t.Words, mapping.Mapping{Patterns: []string{t.Skip}}, mapping.Mapping{Patterns: []string{t.Use}})
+		askAboutLines(p, lineKind{
+			word: t.Words, row: sentenceRows[t.First], count: t.Count,
+			skip: mapping.Mapping{Patterns: []string{t.Skip}}, use: mapping.Mapping{Patterns: []string{t.Use}},
+		}, a)
 	}
 	return nil
 }
@@ -140,7 +150,7 @@ func relevanceTest(p *plan.Plan, text table.Field) func(row int) bool {
 		}
 	}
 	delete(isUsed, "")
-	values := slices.Concat(p.Fields[vocab.Value], p.Fields[vocab.Input], p.Fields[vocab.Leader])
+	values := slices.Concat(p.Fields[vocab.Value], p.Fields[vocab.Input])
 	// The holders of locks are named after their files if no field does.
 	isOfHolder := p.Kind == vocab.Locks && !p.Has(vocab.Node) && !p.Has(vocab.Process)
 	isSeparator := func(c rune) bool { return unicode.IsSpace(c) || strings.ContainsRune(`,;=()[]{}"'`, c) }
@@ -183,14 +193,38 @@ func mayMean(p *plan.Plan, row int, function string) bool {
 
 func isDelivery(r plan.Request) bool { return r.Name == vocab.Poll }
 
-// askAboutLine asks what the lines with a word mean. skip leaves them out, and use gives them the word as their function.
-func askAboutLine(p *plan.Plan, a *plan.Account, row int, word string, skip, use mapping.Mapping) {
+// A lineKind is the lines with one unknown word, or with the same fixed words.
+type lineKind struct {
+	word string
+	// row is the first of them.
+	row, count int
+	// skip leaves them out, and use gives them the word as their function.
+	skip, use mapping.Mapping
+}
+
+// offerAsOnlyDelivery is for a word that most messages have, as they have an acknowledgement. A message may then have
+// been received more than once.
+func offerAsOnlyDelivery(p *plan.Plan, lines lineKind) []mapping.Choice {
+	deliveries := xslices.Count(p.Requests, isDelivery)
+	if p.Kind != vocab.Messages || deliveries == 0 || 2*lines.count < deliveries {
+		return nil
+	}
+	only := lines.use.With(mapping.WithFunction(lines.word, vocab.Poll))
+	for _, r := range xslices.Filter(functionsOf(p), isDelivery) {
+		only.Functions[r.Word] = vocab.None
+	}
+	return []mapping.Choice{{Text: "it ends the work on a message, which must happen once", Mapping: only, Support: mapping.Excuse}}
+}
+
+// askAboutLines asks what some lines mean.
+func askAboutLines(p *plan.Plan, lines lineKind, a *plan.Account) {
+	word, row, skip, use := lines.word, lines.row, lines.skip, lines.use
 	// Lines without a word may each mean something else. But a poller logs no role for a node that does not answer.
 	isMixed := word == emptyWord && vocab.HasStandardName(p.Fields[vocab.Function].String(), vocab.Function)
 	lacksDeliveries := p.Kind == vocab.Messages && !slices.ContainsFunc(p.Requests, isDelivery)
 	canBeTried := p.Kind != vocab.Requests && !isMixed && !lacksDeliveries
 	q := &mapping.Question{
-		ID: "word " + word, Row: row, NeedsUser: !canBeTried,
+		ID: "word " + word, Row: row, NeedsUser: !canBeTried, IsAboutLines: true,
 		Text:    fmt.Sprintf("it is not clear what %.60q means, as in line %d", word, p.Table.Line(row)),
 		Choices: []mapping.Choice{{Text: "such lines do not matter", Mapping: skip}},
 	}
@@ -201,6 +235,7 @@ func askAboutLine(p *plan.Plan, a *plan.Account, row int, word string, skip, use
 			q.Choices = append(q.Choices, mapping.Choice{Text: meaning.Text, Mapping: use.With(mapping.WithFunction(word, function)), Support: mapping.Possible})
 		}
 	}
+	q.Choices = append(q.Choices, offerAsOnlyDelivery(p, lines)...)
 	a.Ask(q)
 	if !p.IsSet() { // a mapping need not list the words that make no difference
 		a.Guessed = a.Guessed.With(skip)

@@ -12,21 +12,22 @@ import (
 
 // proposeFunctions offers to read each unknown phrase as the one function word that it has, as "cache get" has "get".
 // The user must confirm that, since the other words could mean anything. It reports whether it has proposed something.
+// Nothing is proposed for locks, since "vote granted" grants none.
 func proposeFunctions(p *plan.Plan, rows []int, a *plan.Account) bool {
 	var best mapping.Mapping
 	kinds := []vocab.Kind{p.Kind}
 	if len(functionsOf(p)) == 0 {
-		kinds = append(kinds, vocab.Messages, vocab.Locks)
+		kinds = append(kinds, vocab.Messages)
 	}
 	for _, kind := range kinds {
 		proposed := mapping.Mapping{Functions: map[string]string{}}
 		for _, row := range rows {
 			phrase := cell.Word(p.Fields[vocab.Function].At(row))
-			if function := vocab.FunctionWithin(kind, phrase); function != "" && functionOf(p, kind, phrase) == "" {
+			if function := vocab.FunctionWithin(kind, phrase); function != "" && functionOf(p, kind, phrase) == "" && p.Functions[phrase] == "" {
 				proposed.Functions[phrase] = function
 			}
 		}
-		// One word such as started says nothing about messages or locks.
+		// One word such as started says nothing about messages.
 		functions := slices.Compact(slices.Sorted(maps.Values(proposed.Functions)))
 		isConvincing := kind == vocab.Requests || len(functions) > 1
 		if kind == vocab.Messages && !slices.Contains(functions, vocab.Send) { // an acknowledgement is then the only line of a send

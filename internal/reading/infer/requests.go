@@ -87,7 +87,7 @@ func (c *collector) sources() func(row int) histories.Value {
 func (c *collector) addRow(row int, source histories.Value) error {
 	number, isNew := c.kinds.Number([2]histories.Value{c.Fields[vocab.Function].At(row), source})
 	if isNew {
-		c.functions = append(c.functions, c.newFunction(c.kinds.Values[number][0], source))
+		c.functions = append(c.functions, c.newFunction(row, source))
 	}
 	r := plan.Request{Function: c.functions[number], Call: int32(row), Return: int32(row), Outcome: vocab.Returned}
 	if !c.HasCalls || r.IsMarker() {
@@ -131,8 +131,9 @@ func (c *collector) errStillOpen(row, at int) error {
 		"name it with --field process=NAME or --field id=NAME (candidates: %s)", line, vocab.ListFirstNames(table.Field(freeColumns(c.Plan)).Names()))
 }
 
-// newFunction returns the function for a word. It has no name if the word is unknown.
-func (c *collector) newFunction(v, source histories.Value) *plan.Function {
+// newFunction returns the function for the word in a row. It has no name if the word is unknown.
+func (c *collector) newFunction(row int, source histories.Value) *plan.Function {
+	v := c.Fields[vocab.Function].At(row)
 	f := &plan.Function{Word: wordOf(v)}
 	stated := c.Functions[f.Word]
 	f.Name = functionOf(c.Plan, c.Kind, f.Word)
@@ -152,7 +153,7 @@ func (c *collector) newFunction(v, source histories.Value) *plan.Function {
 	case marker != "" && !c.HasOwnNames:
 		f.Name = marker
 		f.Source = process
-	case c.Kind == vocab.Polls && v.IsNil():
+	case c.Kind == vocab.Polls && (v.IsNil() || isPresent(leaderField(c.Plan).At(row))):
 		f.Name = vocab.Poll
 	case c.Kind == vocab.Requests && c.HasOwnNames && v.IsNil():
 		f.Name = "txn" // Elle leaves it out

@@ -21,6 +21,11 @@ func Unused(p *plan.Plan) []*table.Column {
 	return xslices.Filter(p.Table.Columns, func(c *table.Column) bool { return isUnused(p, c) })
 }
 
+// WithoutRoles is like Unused, but also looks at the lines whose function is unknown.
+func WithoutRoles(p *plan.Plan) table.Field {
+	return xslices.Filter(freeColumns(p), func(c *table.Column) bool { return c.Varies && !c.HasObjects })
+}
+
 func isUnused(p *plan.Plan, c *table.Column) bool {
 	isReadByChecks := p.HasOwnNames && (histories.IsRoleAnswerField(c.Name) || c.Name == "final?")
 	hasBalance := slices.ContainsFunc(p.Accounts, func(account plan.BankAccount) bool { return account.Balance == c })
@@ -107,8 +112,10 @@ func offerResult(p *plan.Plan, c *table.Column) []mapping.Choice {
 	isOfChange := func(r plan.Request) bool {
 		return !vocab.Observes(r.Name) && !hasAmount(r) && cell.IsFilled(r.In(table.Field{c}))
 	}
-	isLabel := c.Count >= max(len(p.Requests), 2) && !changesInSuccesses(p, c)
-	if p.IsRoleGiven(vocab.Output.String()) || isLabel || slices.ContainsFunc(p.Requests, isOfChange) {
+	isConstant := c.Count >= max(len(p.Requests), 2) && !changesInSuccesses(p, c)
+	// A field that is called the result keeps that role, unless it has outcomes.
+	hasOutput := p.IsRoleGiven(vocab.Output.String()) || (p.Has(vocab.Output) && !passes(p, vocab.OutcomeWords, p.Fields[vocab.Output][0]))
+	if hasOutput || isConstant || slices.ContainsFunc(p.Requests, isOfChange) {
 		return nil
 	}
 	choice := mapping.Choice{Text: "it is the result", Mapping: mapping.WithRole(vocab.Output.String(), c.Name), Support: mapping.Excuse}
@@ -296,10 +303,14 @@ func offerHolder(p *plan.Plan, c *table.Column) []mapping.Choice {
 // offerToken is for numbers that rise from grant to grant, with few exceptions.
 func offerToken(p *plan.Plan, c *table.Column) []mapping.Choice {
 	last := map[string]int64{}
-	steps, setbacks := 0, 0
+	steps, setbacks, gaps := 0, 0, 0
 	for _, r := range p.Requests {
 		token, isToken := plan.ParseCount(r.In(table.Field{c}))
-		if !isToken || !vocab.Grants(r.Name) {
+		if !vocab.Grants(r.Name) {
+			continue
+		}
+		if !isToken {
+			gaps++
 			continue
 		}
 		lock := p.Name(r, vocab.Scope, vocab.Key)
@@ -309,7 +320,8 @@ func offerToken(p *plan.Plan, c *table.Column) []mapping.Choice {
 		steps++
 		last[lock] = token
 	}
-	isCounter := setbacks > 0 && setbacks <= 1+steps/5 && lexicon.Unit(c.Name) == 0
+	exceptions := setbacks + gaps
+	isCounter := exceptions > 0 && exceptions <= 1+steps/5 && lexicon.Unit(c.Name) == 0
 	hasCounter := p.Has(vocab.Token) || p.Has(vocab.Epoch)
 	mayBeToken := isCounter && c.Varies && !describesHolders(p, c)
 	if hasCounter || !mayBeToken {

@@ -32,7 +32,8 @@ func offerOutcome(p *plan.Plan, c *table.Column) (choices []mapping.Choice) {
 	areFlags := passes(p, vocab.Flags, c) && !isCount
 	ofReads := valuesBesideResults(p, c)
 	// A status has one code for success, which reads and changes share. In our own format, the type is the status.
-	isStatus := !p.HasOwnNames && len(ofReads) == 1 && hasSuccessfulRequest(p, c, ofReads[0], func(r plan.Request) bool { return !vocab.Observes(r.Name) })
+	mayBeStatus := !p.HasOwnNames && !vocab.HasStandardName(c.Name, vocab.Node)
+	isStatus := mayBeStatus && len(ofReads) == 1 && hasSuccessfulRequest(p, c, ofReads[0], func(r plan.Request) bool { return !vocab.Observes(r.Name) })
 	// A number such as 412 may be a pid. As a status of HTTP, it stands beside codes of success, or only in some lines.
 	hasSuccessCode := slices.ContainsFunc(values, func(v histories.Value) bool { return codeOf(v)/100 == 2 })
 	hasOtherNumbers := slices.ContainsFunc(values, func(v histories.Value) bool { return codeOf(v) >= 600 })

@@ -32,6 +32,7 @@ func passes(p *plan.Plan, test vocab.Test, c *table.Column) bool {
 		vocab.Numbers:       func() bool { return some(isWhole) },
 		vocab.Versions:      func() bool { return some(isWhole) && (c.Varies || (p.HasOwnNames && c.Name == "version")) },
 		vocab.Changing:      func() bool { return c.Varies },
+		vocab.NoLabel:       func() bool { return !isLabel(p, c) },
 		vocab.Names:         func() bool { return only(isName) },
 		vocab.ChangingNames: func() bool { return only(isName) && changesInSuccesses(p, c) },
 		vocab.ServerNames:   func() bool { return only(isName) && changesWithinClient(p, c) },
@@ -43,6 +44,12 @@ func passes(p *plan.Plan, test vocab.Test, c *table.Column) bool {
 		vocab.Payloads:      func() bool { return identifiesMessages(p, c) },
 	}
 	return tests[test]()
+}
+
+// isLabel reports whether a logger has added a column to all lines. Only a very short history has one value throughout.
+func isLabel(p *plan.Plan, c *table.Column) bool {
+	const minLines = 8
+	return !p.HasOwnNames && !c.Varies && c.Count >= max(p.Table.Len(), minLines)
 }
 
 func isTime(v histories.Value) bool {

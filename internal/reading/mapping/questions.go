@@ -17,9 +17,15 @@ type Question struct {
 	// NeedsUser is set if the history cannot be read without an answer. The flags of the choices may then have words in
 	// capitals, which the user replaces.
 	NeedsUser bool
-	// IsProposal is set if the user only has to confirm or correct the one choice. The other questions then assume it.
+	// IsProposal is set if the user probably only has to confirm the first choice. The other questions then assume it.
 	IsProposal bool
+	// IsAboutLines is set if the first choice leaves out lines whose function is unknown. A failure then stands only if
+	// no other choice removes one of its findings.
+	IsAboutLines bool
 }
+
+// AnyFunction stands in a choice for the function that the user is to name.
+const AnyFunction = "FUNCTION"
 
 // A Choice is one way to resolve a question.
 type Choice struct {

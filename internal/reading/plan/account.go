@@ -48,6 +48,11 @@ func (a *Account) Doubt(format string, args ...any) {
 	a.Warnings = xslices.AppendNew(a.Warnings, histories.Note{Code: histories.CodeInconclusiveLog, Text: fmt.Sprintf(format, args...)})
 }
 
+// Damage is like Doubt, for a line that lacks a part.
+func (a *Account) Damage(format string, args ...any) {
+	a.Warnings = xslices.AppendNew(a.Warnings, histories.Note{Code: histories.CodeUnusableRecord, Text: fmt.Sprintf(format, args...)})
+}
+
 // LeaveOut counts some lines that do not count. reason is a plural, such as "lines that are no requests".
 func (a *Account) LeaveOut(reason string, lines int) {
 	if lines == 0 {

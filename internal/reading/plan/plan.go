@@ -34,6 +34,8 @@ type Settings struct {
 	HasModel, KeepsFunctions bool
 	// HasHeader is set if a file is a table, whose empty cells are fields without a value.
 	HasHeader bool
+	// IsTentative is set if the mapping has proposals that the user has yet to confirm.
+	IsTentative bool
 	// Tokens is set if the model needs the token that an acquire returns, even if it looks like a flag.
 	Tokens bool
 }

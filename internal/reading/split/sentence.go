@@ -34,7 +34,9 @@ func Sentences(t Text) (all []string) {
 		if l.isBlank() || l.isTestProgress() {
 			return nil
 		}
-		if said := parser.sentenceOf(&l).text; strings.ContainsFunc(said, unicode.IsLetter) && !isPieceOfJSON(said) {
+		said := parser.sentenceOf(&l).text
+		isFromLogger := l.prefix.End > l.prefix.CollectorEnd
+		if strings.ContainsFunc(said, unicode.IsLetter) && (isFromLogger || !isPieceOfJSON(said)) {
 			all = append(all, said)
 		}
 		if count++; count == maxLines {

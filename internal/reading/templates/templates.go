@@ -73,10 +73,32 @@ func Group(sentences []string) (all []Template) {
 	for position := range 2 * maxWords { // a merge may allow another at an earlier position
 		groups = mergeAt(groups, position%maxWords, isTelling)
 	}
+	markValuesOfOtherGroups(groups)
+	groups = mergeAt(groups, noPosition, isTelling)
 	for _, g := range groups {
 		all = append(all, g.template(groups))
 	}
 	return all
+}
+
+// markValuesOfOtherGroups makes a word variable if it is a value of a variable part elsewhere. A rare kind of line may
+// have only one key or one client.
+func markValuesOfOtherGroups(groups []*group) {
+	isValue := map[string]bool{}
+	for _, g := range groups {
+		for _, w := range g.words {
+			for _, value := range w.values {
+				isValue[value] = isValue[value] || w.isVariable
+			}
+		}
+	}
+	for _, g := range groups {
+		for i, w := range g.words {
+			if isValue[w.values[0]] && g.countFixed() > 1 {
+				g.words[i].isVariable = true
+			}
+		}
+	}
 }
 
 func newGroup(index int, sentence string) *group {

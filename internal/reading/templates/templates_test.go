@@ -32,7 +32,7 @@ func TestSentencesAreGroupedByTheirFixedWords(t *testing.T) {
 	t.Parallel()
 	want := []string{
 		`^(?P<NAME>\S+) got the lock in (?P<NAME>\S+)$`,
-		`^bob lost the lock in (?P<NAME>\S+)$`,
+		`^(?P<NAME>\S+) lost the lock in (?P<NAME>\S+)$`,
 		`^GET (?P<NAME>\S*\d\S*) -> (?P<NAME>(?:\S*\d\S*|nil)) \((?P<NAME>\S*\d\S*)\)$`,
 		`^GET (?P<NAME>\S+) -> timeout \((?P<NAME>\S+)\)$`,
 		`^(?P<op>changed, by hand)$`,

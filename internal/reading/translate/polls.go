@@ -33,6 +33,8 @@ const (
 	// nobody is the number of the node without a name.
 	nobody  = 0
 	noEpoch = -1
+	// wholeCluster is the key of polls that name none.
+	wholeCluster = "the cluster"
 )
 
 // A leaderPoll is a question to one node, with its answer.
@@ -92,7 +94,7 @@ func readPolls(o *output, requests []plan.Request) (*pollLog, error) {
 		}
 		p := leaderPoll{request: &requests[i], at: at, epoch: noEpoch}
 		p.node = numberOf(o.Plan.Name(r, vocab.Node))
-		p.key, _ = log.keys.Number(cmp.Or(o.Plan.Name(r, vocab.Scope, vocab.Key), "leader"))
+		p.key, _ = log.keys.Number(cmp.Or(o.Plan.Name(r, vocab.Scope, vocab.Key), wholeCluster))
 		leader, logged := o.Plan.Name(r, vocab.Leader), o.Get(r, vocab.Epoch)
 		epoch, hasEpoch := plan.ParseCount(logged)
 		isEmpty := leader == "" && cell.Word(logged) == ""
@@ -154,7 +156,7 @@ func addPollOperations(o *output, log *pollLog) error {
 			leader := log.nodes.Values[state.leader]
 			shown++
 			if o.wantsExample(r) {
-				o.addExample(r, "%s names %s as the leader%s in epoch %d", node, cmp.Or(leader, "nobody"), strings.TrimSuffix(" of "+key, " of leader"), state.epoch)
+				o.addExample(r, "%s names %s as the leader%s in epoch %d", node, cmp.Or(leader, "nobody"), strings.TrimSuffix(" of "+key, " of "+wholeCluster), state.epoch)
 			}
 			read.version = histories.At(state.epoch)
 			if values[state].IsNil() {

@@ -101,6 +101,7 @@ const (
 	Numbers       Test = "whole numbers"
 	Versions      Test = "whole numbers that change"
 	Changing      Test = "values that change"
+	NoLabel       Test = "not one value in all lines of a long log"
 	Names         Test = "names"
 	ChangingNames Test = "names that change"
 	ServerNames   Test = "several names for one client"
@@ -188,7 +189,7 @@ var Rules = []Rule{
 	first(Group, Requests|Messages, Names, lexicon.ConsumerGroupNames...),
 	first(Input, Requests, Amounts, "amount delta by"),
 	first(Output, Requests, AnyValues, "output result response outputvalue returnvalue readvalue returned balances"),
-	first(Value, Requests, AnyValues, valueNames, "arg argument steps"),
+	first(Value, Requests, NoLabel, valueNames, "arg argument steps"),
 	first(Input, Requests, AnyValues, "input request inputvalue"),
 	first(Key, Requests, Keys, "rowid row rowkey pk primarykey id docid documentid recordid objectid itemid entityid account accountid acct userid item object entity document doc resource uri url name keyid"),
 

@@ -29,6 +29,8 @@ var (
 	fencingToken = regexp.MustCompile(`^(?:\d{1,20}|(?:0x)?[[:xdigit:]]{1,16})$`)
 	// keyLike matches what could be a key in the middle of a sentence.
 	keyLike = regexp.MustCompile(`^\w[\w+/=.~!@#%*-]{6,}$`)
+	// nextPair matches the beginning of a pair such as ttl=renewed.
+	nextPair = regexp.MustCompile(`^[a-z]+=[A-Za-z]+(?:$|,)`)
 	// nextWord matches a word that continues a sentence, and is not the next key.
 	nextWord      = regexp.MustCompile(`^\s+\S*[^\s:](?:\s|$)`)
 	camelCaseHump = regexp.MustCompile(`([a-z]{2})([A-Z])`)
@@ -107,7 +109,7 @@ func secretAfter(name, text string) (start, end int) {
 	switch {
 	case isPlaceholder(name, value) || (isAmbiguous && fencingToken.MatchString(value)):
 	case sign == "" && !isQuoted:
-		isSecret = keyLike.MatchString(value) && !isOrdinary(value)
+		isSecret = keyLike.MatchString(value) && !isOrdinary(value) && !(isAmbiguous && nextPair.MatchString(value))
 	case isAmbiguous && sign == ": " && strings.HasSuffix(name, "PASS"): // the headline of a result
 	case !isOrdinary(value):
 		isSecret = true

@@ -46,7 +46,7 @@ func TestAValueAfterTheNameOfASecretIsHidden(t *testing.T) {
 func TestEvidenceAndAdviceStayReadable(t *testing.T) {
 	for _, text := range []string{
 		"PASS: kafka1x7f3a9 served no stale read", "token 17 follows token=4294967298123, token: 0x1f00000003 and token=a3f9c2e1",
-		"--field token=fencingToken,key=lock", "token: lease.fencing_token", "--function rotate_secret=FUNCTION --word bad_password=fail,wrong_secret=unknown",
+		"--function 'got lease with token ttl=FUNCTION'", "--field token=fencingToken,key=lock", "token: lease.fencing_token", "--function rotate_secret=FUNCTION --word bad_password=fail,wrong_secret=unknown",
 		`--pattern 'token=(?P<token>\d+) password=\S+ secret=[^\s,]+,x'`, "--set 'requirepass=${PASSWORD}'", "password=$PGPASSWORD", "password=… secret=<nil> password=[hidden]",
 		`ssl.keystore.password=PASSWORD_IF_ANY clientSecret="SECRET";`, "--user a needs a password: set\nZK_PASSWORD", "open db_password: no such file",
 		`password authentication failed for user "app"`, "(using password: YES)", "set secret:42 7", "password_encryption=md5 bypass=proxy1x", `password=""`,
