@@ -61,7 +61,10 @@ func draftOfElection(h *histories.History, measured *leaders.MeasuredElection) *
 		v.Episodes = append(v.Episodes, episodeOfOverlap(overlap, measured.OverlapsAssume))
 	}
 	for _, vacancy := range measured.Vacancies {
-		if vacancy.To-vacancy.From >= minListedVacancy {
+		// A free lock is no outage. Only --max-outage asks for the longest time in which it was free.
+		length := vacancy.To - vacancy.From
+		isFirstOfLongest := length == measured.LongestVacancy && len(v.Outages) == 0
+		if length >= minListedVacancy && (!measured.OfLocks || isFirstOfLongest) {
 			v.Outages = append(v.Outages, outageOfVacancy(vacancy))
 		}
 	}

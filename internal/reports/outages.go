@@ -18,7 +18,9 @@ const (
 
 // outagesLongestFirst returns the outages of a verdict, sorted by descending length.
 func outagesLongestFirst(v *verdicts.Verdict) []verdicts.Outage {
-	return slices.SortedStableFunc(slices.Values(v.Outages), func(a, b verdicts.Outage) int { return cmp.Compare(b.LengthMS, a.LengthMS) })
+	all := slices.Clone(v.Outages)
+	slices.SortStableFunc(all, func(a, b verdicts.Outage) int { return cmp.Compare(b.LengthMS, a.LengthMS) })
+	return all
 }
 
 // An outageGravity says how little an outage is excused.

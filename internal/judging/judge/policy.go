@@ -62,6 +62,7 @@ func (o *Options) NamedPolicy() string {
 func (o *Options) Reading(parse convert.Options) convert.Options {
 	parse = parse.ForCheck(o.Check)
 	parse.Timed = parse.Timed || o.MaxOutage > 0 || o.MaxOverlap > 0
+	parse.HasConditions = o.Policy != nil || len(o.FailOn) > 0 || o.MaxOverlap > 0
 	if p := o.Policy; p != nil {
 		// A file names no system, so only the policy's limits for all systems apply.
 		limitsOutages := p.OutageLimitOf("").Limit > 0

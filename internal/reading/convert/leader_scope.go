@@ -94,14 +94,17 @@ func answersWithRoles(h *histories.History) (answers []*histories.Operation) {
 	return answers
 }
 
-// askAboutLeaderScope returns the question whose first choice is a scope.
-func askAboutLeaderScope(first mapping.LeaderScope) *mapping.Question {
+// askAboutLeaderScope returns the question whose first choice is a scope. A condition may require that a leader was
+// replaced, which is harder to meet if each key has its own.
+func askAboutLeaderScope(first mapping.LeaderScope, hasConditions bool) *mapping.Question {
 	choices := []mapping.Choice{
 		{Text: "one node should lead all keys", Mapping: mapping.Mapping{LeaderPer: mapping.LeaderPerCluster}},
 		{Text: "each key has its own leader", Mapping: mapping.Mapping{LeaderPer: mapping.LeaderPerKey}},
 	}
 	if first == mapping.LeaderPerKey {
 		slices.Reverse(choices)
+	} else if !hasConditions {
+		choices[1].Support = mapping.Weaker
 	}
 	return &mapping.Question{ID: "leader scope", Text: "two nodes answer as leader by turns, for different keys", Choices: choices}
 }

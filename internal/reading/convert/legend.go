@@ -3,10 +3,12 @@ package convert
 // These texts tell the user what to put in place of the words in capitals that a screen prints.
 
 const legendOfFunctions = `For FUNCTION, put what the line says, or none to leave such lines out:
-  requests   read, write, delete, cas, increment, decrement, transfer
+  requests   read, write, delete, cas, transfer
+  counters   read, increment, decrement; add --returns increment=new if the line has the new total, and the same for decrement
+             (for the first value, use none, and give it with --initial)
   messages   send; poll for the one line that counts as the delivery; drain if the queue is empty
   locks      acquired, renewed, works (as the holder), released
-  elections  leads, follows, works; poll if a script asked a node who leads
+  elections  leads, follows, resigns, works; poll if a script asked a node who leads
 A write or a send that timed out or failed keeps its function, since it may have happened.`
 
 const legendOfRoles = `  requests   key, value, output (the result), input (an amount), expected, process, node, duration, outcome, error
@@ -19,5 +21,4 @@ const legendOfParts = `For NAME, put what the part is. Add the unit of a plain n
   messages   client, topic, partition, offset, value, group
   locks      instance, lock, token, ttl
   elections  instance, term, leader (whom a polled instance named)
-  any log    time, if the part is the time of the line
-If requests have a duration, add --field return=time if the time of a line is their end, or else --field call=time.`
+  any log    time, if the part is the time of the line`

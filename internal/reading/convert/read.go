@@ -187,7 +187,7 @@ func (r *reading) decideAndTranslate() error {
 	}
 	scope, isOpen := detectLeaderScope(r.history)
 	if isOpen {
-		r.account.Ask(askAboutLeaderScope(scope))
+		r.account.Ask(askAboutLeaderScope(scope, r.plan.HasConditions))
 	}
 	if scope == mapping.LeaderPerCluster {
 		return nil
@@ -207,7 +207,7 @@ func (r *reading) decide() (err error) {
 		}
 	}
 	if isOpen {
-		return r.refuseUntilAnswered()
+		return r.tentatively(mapping.Mapping{}).refuseUntilAnswered()
 	}
 	return cmp.Or(err, r.records.checkOpenRows(r.plan))
 }

@@ -114,11 +114,17 @@ func (r *reading) withProposals() (confirmed *reading, proposals []*mapping.Ques
 			break
 		}
 		proposals = append(proposals, next)
-		confirmed = &reading{options: confirmed.options.withChoices(next.Choices[0].Mapping), records: r.records, account: new(plan.Account)}
-		confirmed.options.IsTentative = true
-		confirmed.plan, _ = r.records.decide(confirmed.options.Settings, confirmed.account) // an error comes again after the answer
+		confirmed = confirmed.tentatively(next.Choices[0].Mapping)
 	}
 	return confirmed, proposals
+}
+
+// tentatively decides again with some choices, and with a question about each kind of line that is left out.
+func (r *reading) tentatively(chosen mapping.Mapping) *reading {
+	next := &reading{options: r.options.withChoices(chosen), records: r.records, account: new(plan.Account)}
+	next.options.IsTentative = true
+	next.plan, _ = r.records.decide(next.options.Settings, next.account) // an error comes again after the answer
+	return next
 }
 
 func untried(questions []*mapping.Question) []OpenPoint {

@@ -16,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
+	"github.com/stalemate-io/stalemate/internal/text/logprefix"
 	"github.com/stalemate-io/stalemate/internal/text/secrets"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
 )
@@ -45,17 +46,20 @@ func (in *input) adviseOnSentences(r *reading) string {
 		}
 	}
 	groups := templates.Group(sentences)
-	withVariables := 0
-	for _, t := range groups {
-		withVariables += t.Count * min(len(t.Variables), 1)
-	}
-	// If the sentences are the messages of a structured log, most may have no variable parts. --function reads these.
+	hasVariables := slices.ContainsFunc(groups, func(t templates.Template) bool { return len(t.Variables) > 0 })
+	// If the sentences are the messages of a structured log, most may have no numbers in them. --function reads these.
 	hasMessages := r.plan != nil && r.plan.Has(vocab.Function)
-	if withVariables == 0 || (hasMessages && 2*withVariables < len(sentences)) {
+	if !hasVariables || (hasMessages && 2*xslices.Count(sentences, hasNumbers) < len(sentences)) {
 		return ""
 	}
-	return describeTemplates(checkCommand(in.sources), sentences, groups)
+	timeField := string(logprefix.LoggerTime)
+	if r.plan != nil && r.plan.Has(vocab.Time) {
+		timeField = r.plan.Fields[vocab.Time].String()
+	}
+	return describeTemplates(checkCommand(in.sources), timeField, sentences, groups)
 }
+
+func hasNumbers(sentence string) bool { return logprefix.HasDigit(split.WithoutPairs(sentence)) }
 
 // hasFieldForFunction reports whether the functions are in a field other than the message of a logger.
 func hasFieldForFunction(p *plan.Plan) bool {
@@ -86,7 +90,7 @@ func checkCommand(sources []split.Source) string {
 }
 
 // describeTemplates lists the kinds of lines, and completes a command with a pattern for each.
-func describeTemplates(command string, sentences []string, groups []templates.Template) string {
+func describeTemplates(command, timeField string, sentences []string, groups []templates.Template) string {
 	const maxKinds = 30
 	var text strings.Builder
 	text.WriteString("the lines are sentences, which need a --pattern to name their parts. Their kinds are:")
@@ -113,7 +117,10 @@ func describeTemplates(command string, sentences []string, groups []templates.Te
 		fmt.Fprintf(&text, "\nThe command below then shows the other %d kinds.", len(groups)-maxKinds)
 	}
 	fmt.Fprintf(&text, "\nName the parts in this command, and run it:\n  %s", strings.Join(arguments, " \\\n    "))
-	text.WriteString("\n" + legendOfParts + unknownWords)
+	text.WriteString("\n" + legendOfParts)
+	fmt.Fprintf(&text, "\nIf requests have a duration, add %s if the time of a line is their end, or else %s.",
+		mapping.FieldFlag(vocab.Return.String(), timeField), mapping.FieldFlag(vocab.Call.String(), timeField))
+	text.WriteString(unknownWords)
 	text.WriteString("\nWith --save-mapping FILE the flags are saved for --mapping FILE.")
 	return text.String()
 }

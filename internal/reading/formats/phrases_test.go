@@ -1,6 +1,7 @@
 package formats
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -177,6 +178,28 @@ ts_ms=5 msg="it timed out" rid=z
 			want:   fails,
 		},
 	})
+}
+
+func TestOrdinaryLogsNeedNoQuestion(t *testing.T) {
+	const twoLocks = "ts_s,instance,event,lock 1,a,acquired,x 2,a,acquired,y 3,a,released,y 4,b,acquired,y 5,a,works, 6,a,released,x 7,b,released,y"
+	const granted = `[2026-03-02T10:00:0%d+00:00] app.INFO: Lock %s {"lock":"x","owner":"%s"} []` + "\n"
+	for name, log := range map[string]struct {
+		text string
+		want Answer
+	}{
+		"work is done under the lock that is still held": {rows(twoLocks), passes},
+		"work is done without any lock":                  {rows(strings.Replace(twoLocks, "2,a,acquired,y", "1.5,a,released,x 2,a,acquired,y", 1)), fails},
+		"a fetch is a delivery, unless it finds nothing": {
+			rows("ts_ms,op,value,status 1,publish,a,ok 2,fetch,a,ok 3,fetch,-,empty 4,fetch,-,empty 5,publish,b,ok 6,fetch,b,ok"), passes,
+		},
+		"a logger adds more after the object": {
+			fmt.Sprintf(granted, 1, "granted", "a") + fmt.Sprintf(granted, 2, "granted", "b") + fmt.Sprintf(granted, 4, "released", "a"), fails,
+		},
+	} {
+		if got, err := answerAsCommand(t, convert.Options{}, 0, log.text); got != log.want {
+			t.Errorf("%s: got %s (%v), want %s", name, got, err, log.want)
+		}
+	}
 }
 
 func TestAnUnusedFieldThatChangesTheAnswerIsAskedAbout(t *testing.T) {

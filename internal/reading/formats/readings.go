@@ -47,7 +47,7 @@ func (r Result) Confirm(first Judgement, judge Judge) (Agreement, error) {
 			return Agreement{}, err
 		}
 		if differs {
-			return Agreement{}, r.Screen.Ask("the answer depends on how the file is read; choose an interpretation with its flag", points)
+			return Agreement{}, s.ask(points)
 		}
 	}
 	agreement := Agreement{Dispute: s.dispute}
@@ -55,6 +55,25 @@ func (r Result) Confirm(first Judgement, judge Judge) (Agreement, error) {
 		agreement.Note = fmt.Sprintf("there are %d ways to interpret the file, and all give this answer; --explain-input shows what is open", 1+s.agreeing)
 	}
 	return agreement, nil
+}
+
+// ask returns the screen for some points. It adds the excuses that were not tried, since one of them may be the truth.
+func (s *readingSearch) ask(points []convert.OpenPoint) error {
+	for _, point := range points {
+		for i, c := range point.Choices {
+			if c.Support != mapping.Excuse || s.mayMatter(c) {
+				continue
+			}
+			_, judged, err := s.readAndJudge(point.Beside.With(c.Mapping))
+			if err != nil {
+				return err
+			}
+			if judged.Answer == passes {
+				point.Answers[i] = string(passes)
+			}
+		}
+	}
+	return s.first.Screen.Ask("the answer depends on how the file is read; choose an interpretation with its flag", points)
 }
 
 // A branch is a reading that did not contradict the first answer, and the questions that it left open.
@@ -193,7 +212,7 @@ func (s *readingSearch) mayMatter(c mapping.Choice) bool {
 	// Who made an operation does not matter for linearizability. But in a log of locks, for example, it
 	// decides which operations there are.
 	isAboutSessions := c.Fields["node"]+c.Fields["process"] != "" && !s.first.IsTranslated()
-	cannotBreakPass := c.Support == mapping.Excuse || (isAboutSessions && s.judged.Class == verdicts.ClassLinearizable)
+	cannotBreakPass := c.Support == mapping.Excuse || c.Support == mapping.Weaker || (isAboutSessions && s.judged.Class == verdicts.ClassLinearizable)
 	return s.judged.Answer != passes || !cannotBreakPass
 }
 

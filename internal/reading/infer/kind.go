@@ -42,11 +42,18 @@ type candidate struct {
 
 func rate(p *plan.Plan, kind vocab.Kind, field table.Field, words map[string]int) candidate {
 	c := candidate{kind: kind, field: field, lines: map[string]int{}}
+	readsAsPolls := 0
 	for word, count := range words {
-		if function := functionOf(p, kind, word); function != "" && fitsKind(p, kind, word) {
+		switch function := functionOf(p, kind, word); {
+		case function != "" && fitsKind(p, kind, word):
 			c.lines[function] += count
 			c.total += count
+		case function == vocab.Poll:
+			readsAsPolls += count
 		}
+	}
+	if kind == vocab.Messages && c.lines[vocab.Send] > 0 { // beside sends, a word such as fetch is a delivery
+		c.total += readsAsPolls
 	}
 	c.total -= c.lines[vocab.None]
 	// Words such as started or stopped alone say nothing about messages or locks.

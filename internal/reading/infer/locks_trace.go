@@ -106,7 +106,7 @@ type lockTracer struct {
 }
 
 // traceLocks completes the lines of a log, and leaves out those that change nothing. A line without a lock is about
-// the last one that its instance named. But an instance that crashes loses all of its locks.
+// one that its instance holds. But an instance that crashes loses all of its locks.
 func traceLocks(log plan.LockLog, a *plan.Account) plan.LockLog {
 	t := lockTracer{changes: make([]plan.LockChange, 0, len(log.Changes)), failedReleases: map[plan.Holder]int{}}
 	for range log.Instances {
@@ -125,7 +125,7 @@ func traceLocks(log plan.LockLog, a *plan.Account) plan.LockLog {
 			}
 		default:
 			unnamed[c.Does] = len(log.Names) > 1
-			c.Lock = lastLock[c.Instance]
+			c.Lock = t.lockInUse(c.Instance, lastLock[c.Instance])
 			t.add(c)
 		}
 	}
@@ -137,6 +137,15 @@ func traceLocks(log plan.LockLog, a *plan.Account) plan.LockLog {
 	}
 	log.Changes = slices.DeleteFunc(t.changes, func(c plan.LockChange) bool { return c.Request == nil })
 	return describeHoldings(log, a)
+}
+
+// lockInUse returns the lock that an instance has named last, unless it holds only others.
+func (t *lockTracer) lockInUse(instance, lastNamed int32) int32 {
+	held := t.holdings[instance]
+	if _, isHeld := held[lastNamed]; isHeld || len(held) == 0 {
+		return lastNamed
+	}
+	return slices.Min(slices.Collect(maps.Keys(held)))
 }
 
 // add adds a change, unless it says nothing. A release that has failed still ends the holding, since the instance may

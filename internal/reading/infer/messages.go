@@ -88,7 +88,9 @@ func decideAcknowledgements(p *plan.Plan, a *plan.Account) {
 	}
 	hasProofs := slices.ContainsFunc(p.Requests, isProof)
 	hasAcks := slices.ContainsFunc(p.Requests, func(r plan.Request) bool { return saysAck(r.Function) })
-	reportsFailure := cell.Memoized(func(f *plan.Function) bool { return !f.IsMarker() && lexicon.MayBeFailure(f.Word) })
+	reportsFailure := cell.Memoized(func(f *plan.Function) bool {
+		return !f.IsMarker() && f.Name != vocab.Drain && lexicon.MayBeFailure(f.Word)
+	})
 	for i, r := range p.Requests {
 		switch {
 		case !r.Succeeded() || isProof(r):

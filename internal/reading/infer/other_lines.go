@@ -55,8 +55,6 @@ func askAboutOtherLines(p *plan.Plan, given mapping.Mapping, a *plan.Account) er
 	}
 	text := slices.Concat(p.Fields[vocab.Function], p.Table.Find(vocab.Unmatched))
 	isRelevant := relevanceTest(p, text)
-	// While the user has yet to name the key or the value, any line with a word may turn out to have one.
-	areRolesKnown := !p.IsTentative && !needsUser(a)
 	var words table.Dictionary[string]
 	var wordRows []int
 	lines := map[string]int{}
@@ -67,11 +65,12 @@ func askAboutOtherLines(p *plan.Plan, given mapping.Mapping, a *plan.Account) er
 		word := wordOf(v)
 		isOperation := isPresent(v) && column == 0 && p.Kind == vocab.Requests && !isText(text[column])
 		isSentence := isPresent(v) && (text[column].Name == vocab.Unmatched || hasVariableParts(word))
-		mayBeLeftOut := hasRequests && !isOperation && (areRolesKnown || v.IsNil())
+		// While the user has yet to name the key or the value, any line with a word may turn out to have one.
+		mayBeLeftOut := hasRequests && !isOperation && (!p.IsTentative || v.IsNil())
 		switch {
 		case mayBeLeftOut && !isRelevant(row):
 			a.LeaveOut("lines that are no requests", 1)
-		case !areRolesKnown && functionOf(p, p.Kind, word) != "": // only its type is unknown, which has its own question
+		case functionOf(p, p.Kind, word) != "" && needsUser(a): // only its type is unknown, which has its own question
 		case isSentence:
 			sentence, _ := v.AsString()
 			sentences = append(sentences, cmp.Or(sentence, word))
@@ -118,7 +117,7 @@ func otherRows(p *plan.Plan) (rows []int) {
 	}
 	skipped := findAll(p.Table, p.Skip)
 	meaningOf := typeMeanings(p)
-	isUnknown := cell.Memoized(func(word string) bool { return functionOf(p, p.Kind, word) == "" })
+	nameOf := cell.Memoized(func(word string) string { return functionOf(p, p.Kind, word) })
 	for row, used := range isUsed {
 		if used {
 			continue
@@ -126,7 +125,9 @@ func otherRows(p *plan.Plan) (rows []int) {
 		meaning := meaningOf(p.Fields[vocab.Type].At(row))
 		isReturn := meaning > vocab.Called && p.Kind == vocab.Requests
 		lacksType := p.HasCalls && meaning == 0
-		if !isReturn && !cell.IsFilled(skipped.At(row)) && (lacksType || isUnknown(wordOf(p.Fields[vocab.Function].At(row)))) {
+		name := nameOf(wordOf(p.Fields[vocab.Function].At(row)))
+		isSkipped := name == vocab.None || cell.IsFilled(skipped.At(row))
+		if !isReturn && !isSkipped && (lacksType || name == "") {
 			rows = append(rows, row)
 		}
 	}

@@ -27,9 +27,9 @@ func proposeFunctions(p *plan.Plan, rows []int, a *plan.Account) bool {
 				proposed.Functions[phrase] = function
 			}
 		}
-		// One word such as started says nothing about messages.
+		// One word alone, such as started or batch, may be there by chance.
 		functions := slices.Compact(slices.Sorted(maps.Values(proposed.Functions)))
-		isConvincing := kind == vocab.Requests || len(functions) > 1
+		isConvincing := len(functions) > 1
 		if kind == vocab.Messages && !slices.Contains(functions, vocab.Send) { // an acknowledgement is then the only line of a send
 			replaceValues(proposed.Functions, vocab.Ack, vocab.Send)
 		}

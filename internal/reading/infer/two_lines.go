@@ -134,7 +134,7 @@ type linePair struct {
 }
 
 // findPairs pairs each line that has a function with the next one that has the same value in a field. It returns nil if
-// that has another function, or if an id is used again.
+// that has another function, if an id is used again, or if most lines are in no pair.
 func findPairs(p *plan.Plan, pairing table.Field, isID bool) (pairs []linePair) {
 	const sampleSize = 1000
 	requests := make([]*plan.Function, min(p.Table.Len(), sampleSize))
@@ -160,6 +160,9 @@ func findPairs(p *plan.Plan, pairing table.Field, isID bool) (pairs []linePair) 
 			pair.second = row
 			pairs = append(pairs, pair)
 		}
+	}
+	if linesInPairs := 2 * len(pairs); 2*linesInPairs < len(requests) {
+		return nil
 	}
 	return pairs
 }

@@ -42,6 +42,8 @@ type Support uint8
 const (
 	// Plausible choices count whatever their answer is.
 	Plausible Support = iota
+	// A Weaker choice demands less than the first one. It is like Plausible, but is not tried if the history passes.
+	Weaker
 	// A Possible choice counts only if the history passes or fails with it.
 	Possible
 	// An Excuse could only explain a failure. It is tried if the history does not pass, and counts if it then does.

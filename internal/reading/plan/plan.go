@@ -29,12 +29,14 @@ type Settings struct {
 	AllowsUntimed bool
 	// BySession is set if a verdict may depend on which client asked and which node answered.
 	BySession bool
+	// HasConditions is set if more than a level is required, as by --fail-on or a policy.
+	HasConditions bool
 	// HasModel is set if the user has named the data model. KeepsFunctions is set if it is the user's own, so that
 	// words such as insert may be its functions.
 	HasModel, KeepsFunctions bool
 	// HasHeader is set if a file is a table, whose empty cells are fields without a value.
 	HasHeader bool
-	// IsTentative is set if the mapping has proposals that the user has yet to confirm.
+	// IsTentative is set if the user has yet to answer a question, which may change the roles.
 	IsTentative bool
 	// Tokens is set if the model needs the token that an acquire returns, even if it looks like a flag.
 	Tokens bool

@@ -3,6 +3,7 @@ package split
 import (
 	"bufio"
 	"bytes"
+	"encoding/json"
 	"errors"
 	"io"
 	"regexp"
@@ -98,7 +99,19 @@ func (p *lineParser) parseFields(l *line) ([]histories.Field, error) {
 		return fields, err
 	}
 	p.buffer = append(p.buffer[:0], l.fieldText()...)
-	return p.objects.Parse(p.buffer)
+	fields, err := p.objects.Parse(p.buffer)
+	if err != nil && l.words() != "" {
+		return p.parseObjectBeforeText(l.fieldText())
+	}
+	return fields, err
+}
+
+// parseObjectBeforeText is for a logger that adds more after a message and its object. That becomes the field rest.
+func (p *lineParser) parseObjectBeforeText(text string) ([]histories.Field, error) {
+	object := json.RawMessage(text)
+	_ = json.NewDecoder(strings.NewReader(text)).Decode(&object) // if it is damaged, our parser says where
+	fields, err := p.objects.Parse(object)
+	return appendText(fields, "rest", strings.TrimSpace(text[len(object):])), err
 }
 
 // A sentence is what a line says in words: the message before an object, the message in an object or in pairs, or else

@@ -13,9 +13,9 @@ var (
 	pairInSentence = regexp.MustCompile(`([\pL_@][\w.@-]*)=("(?:\\.|[^"\\])*"|\{[^{}]*\}|[^\s,;)\]"]*)`)
 	// aroundPairs matches the brackets and commas that are left when pairs have become spaces.
 	aroundPairs = regexp.MustCompile(`\( [ ,;]*\)|\[ [ ,;]*\]|\{ [ ,;]*\}|  [,;]|[,;] +$`)
-	// wordInSentence matches a list of numbers, or a text between spaces, quotes, brackets and commas. The punctuation at
-	// its end is left out.
-	wordInSentence = regexp.MustCompile(`\[[\d\s,]*\]|[^\s"'()\[\]{}<>,;]*[\pL\pN][^\s"'()\[\]{}<>,;:.!?]*`)
+	// wordInSentence matches a list of numbers, a date with its time, or a text between spaces, quotes, brackets, bars
+	// and commas. The punctuation at its end is left out.
+	wordInSentence = regexp.MustCompile(`\[[\d\s,]*\]|\d{4}-\d\d-\d\d \d\d:[\d:.]*\d|[^\s"'()\[\]{}<>,;|]*[\pL\pN][^\s"'()\[\]{}<>,;|:.!?]*`)
 	errEnoughLines = errors.New("enough lines")
 )
 

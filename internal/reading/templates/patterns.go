@@ -85,8 +85,11 @@ func (w word) wideExpression() string {
 	if slices.ContainsFunc(w.values, isList) {
 		return `(?:\[.*?\]|\S+)`
 	}
-	return `\S+`
+	return anyLike(w.values[0])
 }
+
+// anyLike returns an expression for as many words as a value has. A time may have two.
+func anyLike(value string) string { return strings.Repeat(`\S+ `, strings.Count(value, " ")) + `\S+` }
 
 // narrowExpression matches the plain words that a variable part had, and any word with a digit if it had one.
 func (w word) narrowExpression() string {
@@ -95,6 +98,8 @@ func (w word) narrowExpression() string {
 		choice := quote(value)
 		if isList(value) {
 			choice = `\[[\d\s,]*\]`
+		} else if strings.Contains(value, " ") {
+			choice = anyLike(value)
 		} else if split.IsVariable(value) {
 			choice = `\S*\d\S*`
 		}

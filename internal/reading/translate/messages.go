@@ -138,6 +138,9 @@ func (l *messageLog) parse(requests []plan.Request) ([]message, error) {
 		r := &requests[i]
 		m := message{Request: r, offset: l.Offset(*r)}
 		value := r.Message()
+		if r.Outcome == vocab.Absent { // its line may have a dash in place of a message
+			value = histories.Nil
+		}
 		isSend := r.Name == vocab.Send
 		switch {
 		case r.Name == vocab.Drain:
