@@ -35,7 +35,7 @@ import (
 // The kinds of violations that two reads prove.
 const (
 	violationMissed    = "update missing from a read"
-	violationUnbacked  = "read of more than the updates give"
+	violationUnbacked  = "read outside the range that the updates allow"
 	violationNoChanges = "no set of the updates leads from one state to the next"
 )
 

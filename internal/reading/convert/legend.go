@@ -21,4 +21,4 @@ const legendOfParts = `For NAME, put what the part is. Add the unit of a plain n
   messages   client, topic, partition, offset, value, group
   locks      instance, lock, token, ttl
   elections  instance, term, leader (whom a polled instance named)
-  any log    time, if the part is the time of the line`
+  any log    time, if the part is the time of the line; op, if it says what happened`

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
@@ -210,6 +211,9 @@ func describeValue(p *plan.Plan, role vocab.Role, v histories.Value) string {
 // quoteValue returns a value for a message: short, on one line, and without secrets.
 func quoteValue(v histories.Value) string {
 	text := cell.Word(v)
+	if number, isFloat := v.AsFloat(); isFloat { // a time should not look like 1.7e+09
+		text = strconv.FormatFloat(number, 'f', -1, 64)
+	}
 	if text == "" || strings.ContainsAny(text, " \t\r\n") {
 		text = v.EDN()
 	}

@@ -116,7 +116,7 @@ func describeTemplates(command, timeField string, sentences []string, groups []t
 	if len(groups) > maxKinds {
 		fmt.Fprintf(&text, "\nThe command below then shows the other %d kinds.", len(groups)-maxKinds)
 	}
-	fmt.Fprintf(&text, "\nName the parts in this command, and run it:\n  %s", strings.Join(arguments, " \\\n    "))
+	fmt.Fprintf(&text, "\nName the parts in this command, and run it. The time, the thread and pairs such as a=1 are read without a pattern.\n  %s", strings.Join(arguments, " \\\n    "))
 	text.WriteString("\n" + legendOfParts)
 	fmt.Fprintf(&text, "\nIf requests have a duration, add %s if the time of a line is their end, or else %s.",
 		mapping.FieldFlag(vocab.Return.String(), timeField), mapping.FieldFlag(vocab.Call.String(), timeField))

@@ -106,7 +106,7 @@ func findValues(p *plan.Plan, given mapping.Mapping, a *plan.Account) {
 	if c := findEcho(p, stored, columns); c != nil {
 		p.Fields[vocab.Output] = table.Field{c}
 		a.Guessed = a.Guessed.With(guessedRole(vocab.Output, table.Field{c}))
-		a.Note("the results are in %s, since reads return there what was written; if not, set --field output=NAME", c.Name)
+		a.Note("the field %s has the results, since reads return there what was written; if not, set --field output=NAME", c.Name)
 	}
 }
 
@@ -154,21 +154,31 @@ func findValueOfWrites(p *plan.Plan, write plan.Request, a *plan.Account) {
 			p.Fields[vocab.Output] = table.Field{output}
 		}
 		a.Guessed = a.Guessed.With(guessedRole(vocab.Value, table.Field{value}))
-		a.Note("the values are in %s, since what was written there comes back; if not, set --field value=NAME", value.Name)
+		a.Note("the field %s has the values, since what was written there comes back; if not, set --field value=NAME", value.Name)
 	case p.Kind == vocab.Messages && p.Has(vocab.Version):
 		p.Fields[vocab.Value] = p.Fields[vocab.Version]
 	default:
-		askForField(a, int(write.Call), vocab.Value, "no field is known to have what "+write.Word+" stores", candidates)
+		q := questionForField(int(write.Call), vocab.Value, "no field is known to have what "+write.Word+" stores", candidates)
+		if value != nil && output != value { // a key would come back in its own field
+			both := guessedRole(vocab.Value, table.Field{value}).With(guessedRole(vocab.Output, table.Field{output}))
+			q.Choices = slices.Insert(q.Choices, 0, mapping.Choice{Text: value.Name + " has it, and reads return it in " + output.Name, Mapping: both})
+			q.IsProposal = true
+		}
+		a.Ask(q)
 	}
 }
 
 // askForField asks the user which field has a role.
 func askForField(a *plan.Account, row int, role vocab.Role, text string, candidates table.Field) {
-	a.Ask(&mapping.Question{
+	a.Ask(questionForField(row, role, text, candidates))
+}
+
+func questionForField(row int, role vocab.Role, text string, candidates table.Field) *mapping.Question {
+	return &mapping.Question{
 		ID: "role " + role.String(), Text: text, Row: row, NeedsUser: true,
 		Choices: []mapping.Choice{{
 			Text:    "NAME is that field (candidates: " + vocab.ListFirstNames(candidates.Names()) + ")",
 			Mapping: mapping.WithRole(role.String(), "NAME"),
 		}},
-	})
+	}
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/plan"
 	"github.com/stalemate-io/stalemate/internal/reading/table"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
-	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
 
 // decideMessages completes the plan of a log of messages. Afterwards each request is a send, a poll, a drain or a
@@ -32,7 +31,7 @@ func decideMessages(p *plan.Plan, given mapping.Mapping, a *plan.Account) error 
 		return err
 	}
 	askIfNothingIsDelivered(p, a)
-	decideAcknowledgements(p, a)
+	decideAcknowledgements(p, given, a)
 	if hasOffsets {
 		askAboutFirstOffsets(p, a)
 	}
@@ -79,7 +78,7 @@ func askIfNothingIsDelivered(p *plan.Plan, a *plan.Account) {
 
 // decideAcknowledgements gives an unknown outcome to each line that does not show that its message was stored or
 // delivered. It turns the producer's acknowledgements into sends.
-func decideAcknowledgements(p *plan.Plan, a *plan.Account) {
+func decideAcknowledgements(p *plan.Plan, given mapping.Mapping, a *plan.Account) {
 	saysAck := cell.Memoized(func(f *plan.Function) bool {
 		return f.Name == vocab.Ack || (f.Name == vocab.Send && vocab.FunctionOf(vocab.Messages, f.Word) == vocab.Ack)
 	})
@@ -89,7 +88,7 @@ func decideAcknowledgements(p *plan.Plan, a *plan.Account) {
 	hasProofs := slices.ContainsFunc(p.Requests, isProof)
 	hasAcks := slices.ContainsFunc(p.Requests, func(r plan.Request) bool { return saysAck(r.Function) })
 	reportsFailure := cell.Memoized(func(f *plan.Function) bool {
-		return !f.IsMarker() && f.Name != vocab.Drain && lexicon.MayBeFailure(f.Word)
+		return !f.IsMarker() && mayReportFailure(f, given)
 	})
 	for i, r := range p.Requests {
 		switch {

@@ -127,7 +127,7 @@ func (o *outcomeReader) traitsOf(f *plan.Function) (t functionTraits) {
 func (o *outcomeReader) failureInWord(f *plan.Function) *ending {
 	isPhrase := o.given.Functions[f.Word] != "" || !hasVariableParts(f.Word)
 	isTranslated := f.Word != f.Name && o.Kind != vocab.Locks
-	if !isTranslated || !isPhrase || !lexicon.MayBeFailure(f.Word) {
+	if !isTranslated || !isPhrase || !mayReportFailure(f, o.given) {
 		return nil
 	}
 	word, field := histories.String(f.Word), o.Fields[vocab.Function].String()
@@ -142,6 +142,12 @@ func (o *outcomeReader) failureInWord(f *plan.Function) *ending {
 		e.meanings = append(e.meanings, vocab.Happened)
 	}
 	return e
+}
+
+// mayReportFailure is false for a line of which the user says that it found the queue empty, whatever its other words are.
+func mayReportFailure(f *plan.Function, given mapping.Mapping) bool {
+	isStatedFact := f.Name == vocab.Drain && given.Functions[f.Word] != ""
+	return !isStatedFact && lexicon.MayBeFailure(f.Word)
 }
 
 func (s *signal) isResult() bool { return s.role == vocab.Output || s.role == vocab.Value }

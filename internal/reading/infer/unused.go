@@ -106,11 +106,12 @@ func offerKey(p *plan.Plan, c *table.Column) []mapping.Choice {
 	return asRole(p, vocab.Key, "it is the key", support, field...)
 }
 
-// offerResult is for a field in which only reads have something, if that was written. The value of a read may be only
+// offerResult is for a field in which only reads have more than an outcome, if that was written. The value of a read may be only
 // what its client hoped for.
 func offerResult(p *plan.Plan, c *table.Column) []mapping.Choice {
 	isOfChange := func(r plan.Request) bool {
-		return !vocab.Observes(r.Name) && !hasAmount(r) && cell.IsFilled(r.In(table.Field{c}))
+		v := r.In(table.Field{c})
+		return !vocab.Observes(r.Name) && !hasAmount(r) && cell.IsFilled(v) && p.MeaningOf(v) == 0
 	}
 	isConstant := c.Count >= max(len(p.Requests), 2) && !changesInSuccesses(p, c)
 	// A field that is called the result keeps that role, unless it has outcomes.

@@ -1,6 +1,6 @@
 // Package templates groups the sentences of a log by their fixed words, and suggests patterns for each group.
 //
-// Words with digits are variable. So is a word in which two groups differ, unless it may say what happened:
+// Words with digits or in quotes are variable. So is a word in which two groups differ, unless it may say what happened:
 //
 //	alice got the lock in 3ms
 //	bob got the lock in 12ms
@@ -107,13 +107,21 @@ func newGroup(index int, sentence string) *group {
 	end := 0
 	for _, span := range spans[:min(len(spans), maxWords)] {
 		text := sentence[span[0]:span[1]]
-		g.words = append(g.words, word{before: sentence[end:span[0]], values: []string{text}, isVariable: split.IsVariable(text)})
+		g.words = append(g.words, word{before: sentence[end:span[0]], values: []string{text}, isVariable: split.IsVariable(text) || isQuoted(sentence, span)})
 		end = span[1]
 	}
 	if !g.isCut {
 		g.end = sentence[end:]
 	}
 	return g
+}
+
+// isQuoted reports whether a word stands alone in quotes, as names and values do.
+func isQuoted(sentence string, span []int) bool {
+	before, after := sentence[:span[0]], sentence[span[1]:]
+	return slices.ContainsFunc([]string{`"`, `'`}, func(mark string) bool {
+		return strings.HasSuffix(before, mark) && strings.HasPrefix(after, mark)
+	})
 }
 
 // maySayWhatHappened reports whether a word may be a function, an outcome or a negation.
@@ -124,7 +132,7 @@ func maySayWhatHappened(text string) bool {
 		return false
 	}
 	marker, _ := vocab.MarkerOf(text)
-	isFunction := marker != "" || vocab.IsFunctionWord(text) || slices.ContainsFunc(lexicon.Words(text), vocab.IsFunctionWord)
+	isFunction := marker != "" || vocab.IsFunctionWord(text)
 	return isFunction || meaning != 0 || lexicon.MayBeFailure(text) || folded == "not" || folded == "no"
 }
 

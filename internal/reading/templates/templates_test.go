@@ -24,6 +24,9 @@ var sentences = []string{
 	"read [1, 2, 3] of s1.",
 	"read [] of s1.",
 	"shutting down... (after=3s, code=0)",
+	"took the lock 'batch'",
+	"freed payout-batch",
+	"freed invoice-run",
 	"ready",
 	"steady",
 }
@@ -38,6 +41,8 @@ func TestSentencesAreGroupedByTheirFixedWords(t *testing.T) {
 		`^(?P<op>changed, by hand)$`,
 		`^read (?P<NAME>(?:\[.*?\]|\S+)) of (?P<NAME>\S+)\.$`,
 		`^(?P<op>shutting down)\.\.\.$`,
+		`^took the lock '(?P<NAME>\S+)'$`,
+		`^freed (?P<NAME>\S+)$`,
 		`^(?P<op>ready)$`,
 		`^(?P<op>steady)$`,
 	}

@@ -232,6 +232,8 @@ func (op *operation) describe() string {
 		action, preposition = "reads "+shortened(op.result), "from"
 	case op.f == "write":
 		action, preposition = "writes "+shortened(op.argument), "to"
+	case op.f == "add-and-get":
+		action = "adds " + shortened(op.argument) + " and gets " + shortened(op.result)
 	case !op.argument.IsNil() || !op.result.IsNil():
 		action += " " + shortened(cmp.Or(op.result, op.argument))
 	}
