@@ -38,6 +38,8 @@ type Judgement struct {
 	findings, reads int
 	// isDamaged is set if a line lacks a part.
 	isDamaged bool
+	// doubtsAllChanges is set if many operations change something, and none is known to have happened.
+	doubtsAllChanges bool
 }
 
 // JudgementOf returns the judgement for a check that may have failed. a is the answer that the user gets.
@@ -48,10 +50,12 @@ func JudgementOf(a verdicts.Answer, v *verdicts.Verdict, err error) Judgement {
 	case err != nil:
 		return Judgement{}
 	}
+	const manyChanges = 5
 	answers := map[verdicts.Answer]Answer{verdicts.Holds: passes, verdicts.Violated: fails}
 	return Judgement{
 		Answer: cmp.Or(answers[a], undecided), Class: v.Class,
 		findings: len(v.Anomalies) + len(v.Episodes), reads: v.Reads, isDamaged: v.Warns(histories.CodeUnusableRecord),
+		doubtsAllChanges: v.Unknown >= max(manyChanges, v.Operations-v.Reads),
 	}
 }
 

@@ -174,6 +174,20 @@ ts_ms=5 msg="it timed out" rid=z
 			answer: "function: {idle_shutting_down: drain}",
 			want:   fails,
 		},
+		{
+			name:   "a word for the leader names no node",
+			text:   rows("ts_s,node,leader,epoch 1,a,a,1 2,b,a,1 3,a,vacant,2 4,b,b,2 5,a,b,2"),
+			flags:  "--word vacant=absent",
+			answer: "word: {vacant: absent}",
+			want:   passes,
+		},
+		{
+			name:   "a duration that only rises is the time",
+			text:   rows("elapsed,event,value 0.1,sent,a 0.25,received,a 0.3,sent,b 1.5,received,b"),
+			flags:  "--field time=elapsed",
+			answer: "field: {time: elapsed}",
+			want:   passes,
+		},
 		{name: "the phrases of an unknown field", text: templates, flags: "--function 'Added {N} to {W}=FUNCTION'", answer: ofTemplates, want: passes},
 		{name: "the side of a time beside unknown phrases", text: templates, flags: "--field return=t_ms", answer: ofTemplates, want: passes},
 		{name: "the fields beside unknown phrases", text: templates, flags: "no role: amount, wallet, sum.", answer: ofTemplates, want: passes},
@@ -205,6 +219,10 @@ func TestOrdinaryLogsNeedNoQuestion(t *testing.T) {
 		"work is done without any lock":                  {rows(strings.Replace(twoLocks, "2,a,acquired,y", "1.5,a,released,x 2,a,acquired,y", 1)), fails},
 		"a fetch is a delivery, unless it finds nothing": {
 			rows("ts_ms,op,value,status 1,publish,a,ok 2,fetch,a,ok 3,fetch,-,empty 4,fetch,-,empty 5,publish,b,ok 6,fetch,b,ok"), passes,
+		},
+		"a dash or a standard word is no leader": {rows("ts_s,node,leader,epoch 1,a,a,1 2,b,a,1 3,a,-,2 3.5,a,unknown,2 4,b,b,2 5,a,b,2"), passes},
+		"a flag of reads cannot excuse all writes": {
+			rows("op,value,hit,start_ms,end_ms put,1,,0,1 put,2,,2,3 put,3,,4,5 put,4,,6,7 put,5,,8,9 get,5,true,10,11 put,6,,12,13 get,5,true,14,15"), fails,
 		},
 		"a logger adds more after the object": {
 			fmt.Sprintf(granted, 1, "granted", "a") + fmt.Sprintf(granted, 2, "granted", "b") + fmt.Sprintf(granted, 4, "released", "a"), fails,

@@ -147,7 +147,8 @@ func (s *readingSearch) answerFor(parent branch, q *mapping.Question, c mapping.
 		judged.Answer = failsLess
 	}
 	next := branch{chosen: chosen, questions: got.Questions, isFarFetched: c.Support != mapping.Plausible, depth: parent.depth + 1}
-	if !counts(c.Support, judged.Answer) {
+	excusesAnything := next.isFarFetched && judged.doubtsAllChanges
+	if excusesAnything || !counts(c.Support, judged.Answer) {
 		// The choice may count together with another one, as a lease does with the right unit.
 		s.addBranch(next, c)
 		s.tried[flags] = ""

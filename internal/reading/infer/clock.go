@@ -109,18 +109,39 @@ func offerTimeFields(p *plan.Plan) []mapping.Choice {
 			singles = append(singles, mapping.Choice{Text: c.Name + " has the time of each line", Mapping: mapping.WithRole(vocab.Time.String(), c.Name)})
 			names = xslices.AppendNew(names, c.Name)
 		}
-		if i+1 < len(candidates) && isNeverLater(p, c, candidates[i+1]) {
+		if i+1 < len(candidates) && isNeverLater(p, c, candidates[i+1]) && vocab.UnitOfField(c.Name) == vocab.UnitOfField(candidates[i+1].Name) {
 			end := candidates[i+1].Name
 			pairs = append(pairs, mapping.Choice{Text: c.Name + " is the start and " + end + " the end", Mapping: withSpanRoles(c.Name, end)})
 			names = append(xslices.AppendNew(names, c.Name), end)
 		}
 	}
+	for _, c := range p.Fields[vocab.Duration] {
+		if c.Varies && neverFalls(c, p.Table.Len()) { // such as the time that has elapsed since the start
+			singles = slices.Insert(singles, 0, mapping.Choice{Text: c.Name + " has the time of each line", Mapping: mapping.WithRole(vocab.Time.String(), c.Name)})
+		}
+	}
 	all := append(pairs, singles...)
 	all = all[:min(len(all), maxChoices)]
-	if len(all) > 0 && p.Kind == vocab.Requests {
+	if len(names) > 0 && p.Kind == vocab.Requests {
 		all = append(all, mapping.Choice{Text: "the requests have no times", Mapping: mapping.Ignoring(names...)})
 	}
 	return all
+}
+
+func neverFalls(c *table.Column, rows int) bool {
+	var latest cell.Stamp
+	for row := range rows {
+		at, _ := cell.ParseStamp(c.At(row), 0)
+		if at.Known && isLater(latest, at) {
+			return false
+		}
+		latest = at
+	}
+	return true
+}
+
+func isLater(x, y cell.Stamp) bool {
+	return cmp.Or(cmp.Compare(x.Whole, y.Whole), cmp.Compare(x.Part, y.Part)) > 0
 }
 
 func withSpanRoles(start, end string) mapping.Mapping {
@@ -131,7 +152,7 @@ func isNeverLater(p *plan.Plan, first, second *table.Column) bool {
 	return !slices.ContainsFunc(p.Requests, func(r plan.Request) bool {
 		x, _ := cell.ParseStamp(first.At(r.Last()), 0)
 		y, _ := cell.ParseStamp(second.At(r.Last()), 0)
-		return y.Whole > 0 && cmp.Or(cmp.Compare(x.Whole, y.Whole), cmp.Compare(x.Part, y.Part)) > 0
+		return y.Whole > 0 && isLater(x, y)
 	})
 }
 

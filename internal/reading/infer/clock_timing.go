@@ -87,14 +87,6 @@ func chooseTiming(p *plan.Plan, w *writtenTimes, a *plan.Account) timing {
 	return rated[0].timing
 }
 
-// askForSide asks the question of chooseTiming about a log whose requests are not known yet, so that the user can answer
-// both at once.
-func askForSide(p *plan.Plan, row int, a *plan.Account) {
-	open := openTiming{side: true}
-	choices := []mapping.Choice{timingChoice(p, timing{}, open), timingChoice(p, timing{isEnd: true}, open)}
-	a.Ask(&mapping.Question{ID: "timing", Text: describeOpenTiming(p, open), Row: row, Choices: choices})
-}
-
 // keepIfAny returns the timings that pass a test, or all if none does. For example, if a client overlaps itself with
 // every timing, it really sends requests in parallel.
 func keepIfAny(all []ratedTiming, passes func(ratedTiming) bool) []ratedTiming {

@@ -21,11 +21,15 @@ import (
 func askForFunctionField(p *plan.Plan, row int, a *plan.Account) bool {
 	free := table.Field(freeColumns(p))
 	candidates := xslices.Filter(free, func(c *table.Column) bool { return hasFewWords(p, c) })
-	best := xslices.Find(candidates, func(c *table.Column) bool { return bestAmong(p, []table.Field{{c}}).total > 0 })
-	if best == nil && p.Has(vocab.Function) {
+	withKnownWords := xslices.Filter(candidates, func(c *table.Column) bool { return bestAmong(p, []table.Field{{c}}).total > 0 })
+	switch {
+	case len(withKnownWords) > 0:
+		candidates = withKnownWords
+	case p.Has(vocab.Function):
 		return false
 	}
-	if best == nil && len(candidates) > 0 {
+	var best *table.Column
+	if len(candidates) > 0 {
 		best = slices.MaxFunc(candidates, func(a, b *table.Column) int { return cmp.Compare(countTypicalRows(p, a), countTypicalRows(p, b)) })
 	}
 	q := &mapping.Question{ID: "role f", Text: "no field is known to say what each line does", Row: row, NeedsUser: true, IsProposal: best != nil}

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/plan"
 	"github.com/stalemate-io/stalemate/internal/reading/table"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
 
 // This file finds the field with the function, and with it the kind of the log: the pair that explains most lines wins.
@@ -25,6 +26,8 @@ func functionOf(p *plan.Plan, kind vocab.Kind, word string) string {
 		return vocab.None
 	case kind == vocab.Requests && p.KeepsFunctions:
 		return name
+	case kind == vocab.Messages && known == vocab.Poll && lexicon.MayBeFailure(name): // a producer logs "delivery timed out" too
+		return ""
 	case kind == vocab.Locks && known == "":
 		return map[histories.Role]string{histories.LeaderRole: vocab.Leads, histories.FollowerRole: vocab.Follows}[cell.StateOfWord(histories.String(name))]
 	}
@@ -194,11 +197,12 @@ func decideKind(p *plan.Plan, given mapping.Mapping, a *plan.Account) error {
 		best = roles
 		p.Fields[vocab.Function] = roles.field
 	case best.total == 0 && !given.IsRoleGiven(vocab.Function.String()) && !(p.HasOwnNames && len(named) > 0):
-		// A field with only one known word may be anything, as reason=locked is.
-		if guess := bestAmong(p, otherFunctionFields(p)); len(guess.lines) > 1 || len(named) == 0 {
-			best = guess
-			a.Guessed = a.Guessed.With(guessedRole(vocab.Function, best.field))
+		// A field with only one known word may be anything, as reason=locked is, unless it has no other word.
+		isConvincing := func(field table.Field) bool {
+			return len(bestAmong(p, []table.Field{field}).lines) > 1 || (len(named) == 0 && !field[0].Varies)
 		}
+		best = bestAmong(p, xslices.Filter(otherFunctionFields(p), isConvincing))
+		a.Guessed = a.Guessed.With(guessedRole(vocab.Function, best.field))
 	}
 	p.Kind = cmp.Or(best.kind, vocab.Requests)
 	if !given.IsRoleGiven(vocab.Function.String()) {

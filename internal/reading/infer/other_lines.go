@@ -50,8 +50,8 @@ func askAboutOtherLines(p *plan.Plan, given mapping.Mapping, a *plan.Account) er
 	if !hasRequests && !given.IsRoleGiven(vocab.Function.String()) && askForFunctionField(p, rows[0], a) {
 		return nil
 	}
-	if !hasRequests && p.Has(vocab.Duration) && p.Has(vocab.Time) && !isStampedByLogger(p) {
-		askForSide(p, rows[0], a)
+	if !hasRequests && p.Has(vocab.Duration) {
+		askAboutTimesInAdvance(*p, rows, given, a)
 	}
 	text := slices.Concat(p.Fields[vocab.Function], p.Table.Find(vocab.Unmatched))
 	isRelevant := relevanceTest(p, text)
@@ -97,6 +97,19 @@ func askAboutOtherLines(p *plan.Plan, given mapping.Mapping, a *plan.Account) er
 		}, a)
 	}
 	return nil
+}
+
+// askAboutTimesInAdvance takes the lines with a duration for requests, whatever their functions turn out to be. The user
+// can then answer the questions about their times on the same screen.
+func askAboutTimesInAdvance(p plan.Plan, rows []int, given mapping.Mapping, a *plan.Account) {
+	unknown := new(plan.Function)
+	p.Requests = nil
+	for _, row := range rows {
+		if isPresent(p.Fields[vocab.Duration].At(row)) {
+			p.Requests = append(p.Requests, plan.Request{Function: unknown, Call: int32(row), Return: int32(row), Outcome: vocab.Returned})
+		}
+	}
+	_ = decideClock(&p, given, a) // an error comes again after the answer
 }
 
 // isText reports whether a column may have a logger's remarks, and not only functions.

@@ -25,23 +25,16 @@ func askAboutPhrases(p *plan.Plan, given mapping.Mapping, a *plan.Account) {
 	}
 	askAboutReadsWithoutResults(p, given, firsts, a)
 	for _, r := range firsts {
-		if !strings.Contains(r.Word, " ") || given.Functions[r.Word] != "" {
-			continue
-		}
-		other := mapping.Choice{Support: mapping.Excuse}
-		switch reportsFailure := lexicon.MayBeFailure(r.Word); {
-		case reportsFailure && r.Name == vocab.Poll: // a producer logs "delivery timed out" too
-			other.Text = "a send has failed"
-			other.Mapping = mapping.WithFunction(r.Word, vocab.Send)
-		case !reportsFailure && isRarePhrase(p, firsts, r):
-			other.Text = "such lines do not matter"
-			other.Mapping = mapping.WithFunction(r.Word, vocab.None)
-		default:
+		isOpenPhrase := strings.Contains(r.Word, " ") && given.Functions[r.Word] == "" && !lexicon.MayBeFailure(r.Word)
+		if !isOpenPhrase || !isRarePhrase(p, firsts, r) {
 			continue
 		}
 		a.Ask(&mapping.Question{
 			ID: "word " + r.Word, Row: r.Last(), Text: fmt.Sprintf("it is not clear what %.60q means", r.Word),
-			Choices: []mapping.Choice{{Text: "it is " + withArticle(r.Name), Mapping: mapping.WithFunction(r.Word, r.Name)}, other},
+			Choices: []mapping.Choice{
+				{Text: "it is " + withArticle(r.Name), Mapping: mapping.WithFunction(r.Word, r.Name)},
+				{Text: "such lines do not matter", Mapping: mapping.WithFunction(r.Word, vocab.None), Support: mapping.Excuse},
+			},
 		})
 	}
 }

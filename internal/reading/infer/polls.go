@@ -1,9 +1,12 @@
 package infer
 
 import (
+	"fmt"
 	"slices"
 	"strings"
+	"unicode"
 
+	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/plan"
@@ -24,6 +27,7 @@ func decidePolls(p *plan.Plan, _ mapping.Mapping, a *plan.Account) error {
 	if err := errIfAnswerLacksKey(p, keys); err != nil {
 		return err
 	}
+	askAboutUnknownLeaders(p, a)
 	a.Describe("polls of leaders: each line is what one %s said about %s and %s; each election counts as a write of unknown outcome",
 		p.Fields[vocab.Node], p.Fields[vocab.Leader], p.Fields[vocab.Epoch])
 	if len(keys) > 0 {
@@ -33,6 +37,27 @@ func decidePolls(p *plan.Plan, _ mapping.Mapping, a *plan.Account) error {
 		a.Note("a node fails once it has been behind for 45 s; for another limit, add a flag such as --max-staleness 10s")
 	}
 	return nil
+}
+
+// askAboutUnknownLeaders doubts a word for the leader that names no polled node, although others do. It may be how a
+// script says that there is none.
+func askAboutUnknownLeaders(p *plan.Plan, a *plan.Account) {
+	const maxLeaders = 50
+	if !p.Has(vocab.Node) || !p.Has(vocab.Leader) {
+		return
+	}
+	field := p.Fields[vocab.Leader][0]
+	leaders := field.Distinct(maxLeaders)
+	for _, v := range leaders {
+		word := cell.Word(v)
+		isUnknownWord := vocab.Fold(word) != "" && !strings.ContainsFunc(word, unicode.IsDigit) && p.MeaningOf(v) == 0
+		if isUnknownWord && !namesNodes(p, []histories.Value{v}) && namesNodes(p, leaders) {
+			a.Ask(&mapping.Question{ID: "word " + word, Row: field.First, Text: fmt.Sprintf("no polled node is called %.60q", word), Choices: []mapping.Choice{
+				{Text: "it is a leader", Mapping: mapping.WithWord(word, vocab.MeaningNames[vocab.Happened])},
+				{Text: "it means that there is none", Mapping: mapping.WithWord(word, vocab.MeaningNames[vocab.Absent]), Support: mapping.Excuse},
+			}})
+		}
+	}
 }
 
 // errIfAnswerLacksKey refuses an answer that has an epoch, but does not say of what. It would be compared with no other.

@@ -1,7 +1,6 @@
 package infer
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
@@ -143,8 +142,7 @@ func offerOrder(p *plan.Plan, c *table.Column) []mapping.Choice {
 	contradicts := func(r plan.Request) bool {
 		call, _ := cell.ParseStamp(c.At(int(r.Call)), 0)
 		end, _ := cell.ParseStamp(c.At(r.Last()), 0)
-		isLater := cmp.Or(cmp.Compare(end.Whole, call.Whole), cmp.Compare(end.Part, call.Part)) > 0
-		return !call.Known || (r.Return > r.Call && !isLater)
+		return !call.Known || (r.Return > r.Call && !isLater(end, call))
 	}
 	if !p.HasCalls || p.Has(vocab.Time) || p.Order != "" || slices.ContainsFunc(p.Requests, contradicts) {
 		return nil
@@ -298,18 +296,28 @@ func offerHolder(p *plan.Plan, c *table.Column) []mapping.Choice {
 	if !repeats(c) || !vocab.HasStandardName(c.Name, vocab.Node) || p.IsRoleGiven(vocab.Node.String()) {
 		return nil
 	}
+	if supportAsKey(p, table.Field{c}) == refuted { // it would part what a holder does from its grant, as a logger's name does
+		return nil
+	}
 	return asRole(p, vocab.Node, "it is a part of the instance's name", mapping.Possible, c)
 }
 
-// offerToken is for numbers that rise from grant to grant, with few exceptions.
+// offerToken is for numbers that rise from grant to grant, with few exceptions, and that are the same in a grant and
+// in its release.
 func offerToken(p *plan.Plan, c *table.Column) []mapping.Choice {
 	last := map[string]int64{}
+	ofHolder := map[string]int64{}
 	steps, setbacks, gaps := 0, 0, 0
 	for _, r := range p.Requests {
 		token, isToken := plan.ParseCount(r.In(table.Field{c}))
+		holder := p.Name(r, vocab.Node, vocab.Process, vocab.Scope, vocab.Key)
+		if granted, isKnown := ofHolder[holder]; isKnown && isToken && r.Name == vocab.Resigns && token != granted {
+			return nil
+		}
 		if !vocab.Grants(r.Name) {
 			continue
 		}
+		delete(ofHolder, holder)
 		if !isToken {
 			gaps++
 			continue
@@ -320,6 +328,7 @@ func offerToken(p *plan.Plan, c *table.Column) []mapping.Choice {
 		}
 		steps++
 		last[lock] = token
+		ofHolder[holder] = token
 	}
 	exceptions := setbacks + gaps
 	isCounter := exceptions > 0 && exceptions <= 1+steps/5 && lexicon.Unit(c.Name) == 0

@@ -19,8 +19,8 @@ type Question struct {
 	NeedsUser bool
 	// IsProposal is set if the user probably only has to confirm the first choice. The other questions then assume it.
 	IsProposal bool
-	// IsAboutLines is set if the first choice leaves out lines whose function is unknown. A failure then stands only if
-	// no other choice removes one of its findings.
+	// IsAboutLines is set if the function of some lines is open. A failure then stands only if no other
+	// choice removes one of its findings.
 	IsAboutLines bool
 }
 

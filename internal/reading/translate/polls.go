@@ -87,6 +87,9 @@ func readPolls(o *output, requests []plan.Request) (*pollLog, error) {
 	})
 	// Raft libraries such as etcd's report the leader 0 while there is none. In Kafka, 0 is a broker like any other.
 	isZeroNobody := hasRaftTerms(o.Plan) && !slices.ContainsFunc(requests, func(r plan.Request) bool { return o.Plan.Name(r, vocab.Node) == "0" })
+	meansNobody := cell.Memoized(func(leader string) bool {
+		return (leader == "0" && isZeroNobody) || o.MeaningOf(histories.String(leader)) >= vocab.Absent
+	})
 	for i, r := range requests {
 		at, err := o.span(r)
 		if err != nil {
@@ -103,7 +106,7 @@ func readPolls(o *output, requests []plan.Request) (*pollLog, error) {
 		if p.isAnswered && hasEpoch {
 			p.epoch = epoch
 		}
-		if p.isAnswered && (leader != "0" || !isZeroNobody) {
+		if p.isAnswered && !meansNobody(leader) {
 			p.leader = numberOf(leader)
 		}
 		log.polls = append(log.polls, p)
@@ -129,7 +132,7 @@ func saysNoLeader(p *plan.Plan, r plan.Request) bool {
 // Brokers that have only a number are called b1 and so on, as in runs.
 func polledNodeName(name string, isBroker bool) string {
 	switch {
-	case slices.Contains([]string{"-1", "−1", "(1)", "1-"}, name) || vocab.IsAbsence(name):
+	case slices.Contains([]string{"-1", "−1", "(1)", "1-"}, name) || vocab.Fold(name) == "":
 		return ""
 	case vocab.IsDigits(name) && isBroker:
 		return "b" + name
