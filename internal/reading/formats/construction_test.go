@@ -42,13 +42,13 @@ func TestLogsOfEveryKindGetTheTruthOrAQuestion(t *testing.T) {
 	}
 }
 
-// These seeds lie beyond the default scale. In the first three, a damaged value has a random name or a random word.
+// These seeds lie beyond the default scale. In the first four, a damaged value has a random name or a random word.
 func TestRareLogsGetTheTruthOrAQuestion(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		kind string
 		seed uint64
-	}{{"transactions", 957}, {"tokens", 719}, {"tokens", 867}, {"set", 816}} {
+	}{{"transactions", 957}, {"tokens", 719}, {"tokens", 867}, {"queue", 657}, {"queue", 652}, {"queue", 960}, {"set", 816}} {
 		log := formatstest.NewLog(c.kind, c.seed)
 		if _, complaint := patientUser(t).review(log, withMappingFile(t, t.TempDir(), log.Mapping)); complaint != "" {
 			t.Errorf("%s, seed %d: %s", c.kind, c.seed, complaint)

@@ -188,6 +188,13 @@ ts_ms=5 msg="it timed out" rid=z
 			answer: "field: {time: elapsed}",
 			want:   passes,
 		},
+		{
+			name:   "a flag of reads is no result",
+			text:   rows("op,value,hit,start_ms,end_ms get,0,false,0,1 zork,a,,2,3 put,b,,4,5 get,b,true,6,7"),
+			flags:  "--field found=hit",
+			answer: "{field: {found: hit}, function: {zork: write}}",
+			want:   passes,
+		},
 		{name: "the phrases of an unknown field", text: templates, flags: "--function 'Added {N} to {W}=FUNCTION'", answer: ofTemplates, want: passes},
 		{name: "the side of a time beside unknown phrases", text: templates, flags: "--field return=t_ms", answer: ofTemplates, want: passes},
 		{name: "the fields beside unknown phrases", text: templates, flags: "no role: amount, wallet, sum.", answer: ofTemplates, want: passes},
@@ -201,7 +208,7 @@ ts_ms=5 msg="it timed out" rid=z
 		{
 			name:   "unknown lines remove some findings of a failure",
 			text:   rows("ts_s,instance,event,token,ttl 1,a,acquired,5,9s 2,a,zork,, 3,b,acquired,6,9s 4,b,zork,, 5,a,acquired,4,9s 6,a,zork,,"),
-			flags:  "FAIL WITH FEWER FINDINGS if it gives up the lock",
+			flags:  "FAIL WITH FEWER FINDINGS if it gives up the lock or the lead",
 			answer: "function: {zork: released}",
 			want:   fails,
 		},
@@ -223,6 +230,9 @@ func TestOrdinaryLogsNeedNoQuestion(t *testing.T) {
 		"a dash or a standard word is no leader": {rows("ts_s,node,leader,epoch 1,a,a,1 2,b,a,1 3,a,-,2 3.5,a,unknown,2 4,b,b,2 5,a,b,2"), passes},
 		"a flag of reads cannot excuse all writes": {
 			rows("op,value,hit,start_ms,end_ms put,1,,0,1 put,2,,2,3 put,3,,4,5 put,4,,6,7 put,5,,8,9 get,5,true,10,11 put,6,,12,13 get,5,true,14,15"), fails,
+		},
+		"a remark begins like a request": {
+			"time=0 msg=\"store pool ready\"\n" + "time=5 msg=done op=put key=k value=1 took_ms=1 level=info\n" + "time=9 msg=done op=get key=k value=1 took_ms=1 level=info\n", passes,
 		},
 		"a logger adds more after the object": {
 			fmt.Sprintf(granted, 1, "granted", "a") + fmt.Sprintf(granted, 2, "granted", "b") + fmt.Sprintf(granted, 4, "released", "a"), fails,

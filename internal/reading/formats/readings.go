@@ -38,7 +38,7 @@ type Agreement struct {
 func (r Result) Confirm(first Judgement, judge Judge) (Agreement, error) {
 	first.Answer = cmp.Or(first.Answer, refusedInput)
 	s := readingSearch{first: r, judged: first, judge: judge, tried: map[string]Answer{}}
-	s.branches = []branch{{questions: r.Questions}}
+	s.branches = []branch{{questions: r.Questions, answer: first.Answer}}
 	for i := 0; len(s.branches) > 0 && !s.hasTriedEnough(); i++ {
 		next := s.branches[0]
 		s.branches = s.branches[1:]
@@ -47,7 +47,7 @@ func (r Result) Confirm(first Judgement, judge Judge) (Agreement, error) {
 			return Agreement{}, err
 		}
 		if differs {
-			return Agreement{}, s.ask(points)
+			return Agreement{}, s.ask(slices.Concat(next.origin, points))
 		}
 	}
 	agreement := Agreement{Dispute: s.dispute}
@@ -85,6 +85,10 @@ type branch struct {
 	isFarFetched bool
 	// depth is the number of its choices.
 	depth int
+	// answer is its own, even if that does not count.
+	answer Answer
+	// origin has the point of its first choice, so that the user can reject that. It is nil for the first reading.
+	origin []convert.OpenPoint
 }
 
 type readingSearch struct {
@@ -109,7 +113,7 @@ func (s *readingSearch) tryOtherChoices(b branch, isCombination bool) (points []
 		if isCombination && s.hasTriedEnough() {
 			break
 		}
-		point := convert.OpenPoint{Question: q, Answers: []string{string(s.judged.Answer)}, Beside: b.chosen}
+		point := convert.OpenPoint{Question: q, Answers: []string{string(b.answer)}, Beside: b.chosen}
 		for _, c := range q.Choices[1:] {
 			if b.isFarFetched && c.Support != mapping.Doubt {
 				c.Support = mapping.Excuse
@@ -120,10 +124,10 @@ func (s *readingSearch) tryOtherChoices(b branch, isCombination bool) (points []
 			}
 			point.Answers = append(point.Answers, string(answer))
 		}
-		counted := xslices.Filter(point.Answers, func(answer string) bool { return answer != "" })
-		if len(slices.Compact(slices.Clone(counted))) > 1 {
+		counted := xslices.Filter(point.Answers[1:], func(answer string) bool { return answer != "" })
+		if slices.ContainsFunc(counted, func(answer string) bool { return answer != string(s.judged.Answer) }) {
 			decisive = append(decisive, point)
-		} else if len(counted) > 1 {
+		} else if len(counted) > 0 {
 			others = append(others, point)
 		}
 	}
@@ -142,12 +146,20 @@ func (s *readingSearch) answerFor(parent branch, q *mapping.Question, c mapping.
 	if err != nil {
 		return "", err
 	}
-	hasFewerFindings := s.judged.Answer == fails && judged.Answer == fails && judged.findings < s.judged.findings
-	if hasFewerFindings && q.IsAboutLines {
+	mayExplainFailure := s.judged.Answer == fails && q.IsAboutLines
+	if mayExplainFailure && judged.Answer == undecided {
+		c.Support = mapping.Plausible
+	}
+	if mayExplainFailure && judged.Answer == fails && judged.findings < s.judged.findings {
 		judged.Answer = failsLess
 	}
-	next := branch{chosen: chosen, questions: got.Questions, isFarFetched: c.Support != mapping.Plausible, depth: parent.depth + 1}
-	excusesAnything := next.isFarFetched && judged.doubtsAllChanges
+	next := branch{chosen: chosen, questions: got.Questions, isFarFetched: c.Support != mapping.Plausible, depth: parent.depth + 1, answer: judged.Answer, origin: parent.origin}
+	if parent.origin == nil {
+		only := *q
+		only.Choices = []mapping.Choice{q.Choices[0], c}
+		next.origin = []convert.OpenPoint{{Question: &only, Answers: []string{string(parent.answer), string(judged.Answer)}}}
+	}
+	excusesAnything := (next.isFarFetched && judged.doubtsAllChanges) || (parent.isFarFetched && judged.Answer == undecidedByDamage)
 	if excusesAnything || !counts(c.Support, judged.Answer) {
 		// The choice may count together with another one, as a lease does with the right unit.
 		s.addBranch(next, c)

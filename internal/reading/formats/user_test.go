@@ -100,12 +100,13 @@ func (u user) judge(read formats.Result) (answer formats.Answer, message string,
 		}
 	}
 	_, err = read.ConfirmWith(judge)
-	return cmp.Or(first.Answer, refusal), read.FunctionAdvice, err
+	advice := append(histories.Texts(read.History.Notes), read.FunctionAdvice)
+	return cmp.Or(first.Answer, refusal), strings.Join(advice, "\n"), err
 }
 
 // asksForMapping reports whether the reader has said that it needs what only the author of the file knows.
 func (a attempt) asksForMapping() bool {
-	namesFlag := strings.Contains(a.message, "--field ") || strings.Contains(a.message, "--function ")
+	namesFlag := slices.ContainsFunc([]string{"--field ", "--function ", "--word "}, func(flag string) bool { return strings.Contains(a.message, flag) })
 	hasNoVerdict := a.answer == refusal || a.answer == unproven
 	return a.answer == needsUser || (hasNoVerdict && namesFlag)
 }

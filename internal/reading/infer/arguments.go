@@ -31,6 +31,7 @@ func decideArguments(p *plan.Plan, given mapping.Mapping, a *plan.Account) error
 	if !p.Has(vocab.Key) {
 		applyRules(p, func(rule vocab.Rule) bool { return rule.Test == vocab.Keys })
 	}
+	leaveOutRemarks(p, given, a)
 	askWhetherStatementsHaveKeys(p, given, a)
 	askAboutPhrases(p, given, a)
 	return nil

@@ -27,10 +27,11 @@ const maxLineKinds = 40
 // meanings has what an unknown line may be, in each kind of log. In a log of requests, it cannot be tried out.
 var meanings = map[vocab.Kind][]mapping.Choice{
 	vocab.Locks: {
-		{Text: "only a holder does that", Mapping: mapping.WithFunction("", vocab.Works)},
-		{Text: "it gives up the lock", Mapping: mapping.WithFunction("", vocab.Resigns)},
-		{Text: "it takes the lock", Mapping: mapping.WithFunction("", vocab.Leads)},
+		{Text: "only a holder or leader does that", Mapping: mapping.WithFunction("", vocab.Works)},
+		{Text: "it gives up the lock or the lead", Mapping: mapping.WithFunction("", vocab.Resigns)},
+		{Text: "it takes the lock or the lead", Mapping: mapping.WithFunction("", vocab.Leads)},
 		{Text: "it renews the lease", Mapping: mapping.WithFunction("", vocab.Renewed)},
+		{Text: "the node did not answer a poll", Mapping: mapping.WithFunction("", vocab.Down)},
 	},
 	vocab.Messages: {
 		{Text: "it sends a message", Mapping: mapping.WithFunction("", vocab.Send)},
@@ -195,6 +196,8 @@ func mayMean(p *plan.Plan, row int, function string) bool {
 	switch {
 	case function == vocab.Renewed:
 		return p.Has(vocab.Lease)
+	case function == vocab.Down:
+		return vocab.HasStandardName(p.Fields[vocab.Function].String(), vocab.State)
 	case function == vocab.Resigns:
 		return !holdsOnAfter(p, row)
 	case function == vocab.Drain:

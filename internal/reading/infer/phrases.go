@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/plan"
+	"github.com/stalemate-io/stalemate/internal/reading/table"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
@@ -18,6 +19,32 @@ import (
 // maxPhrases is the number of different words for functions beyond which they are statements, and no phrases.
 const maxPhrases = 20
 
+// isOpenPhrase reports whether only the verb of a request's phrase is understood, and the rest reports no failure.
+func isOpenPhrase(r plan.Request, given mapping.Mapping) bool {
+	return strings.Contains(r.Word, " ") && given.Functions[r.Word] == "" && !lexicon.MayBeFailure(r.Word)
+}
+
+// leaveOutRemarks removes the phrases that only begin like a request, as "store pool ready" does. None of their lines has
+// a part of a request, although other lines have keys or durations.
+func leaveOutRemarks(p *plan.Plan, given mapping.Mapping, a *plan.Account) {
+	if p.Kind != vocab.Requests || (!p.Has(vocab.Key) && !p.Has(vocab.Duration)) {
+		return
+	}
+	var parts table.Field
+	for _, role := range []vocab.Role{vocab.Key, vocab.Value, vocab.Input, vocab.Output, vocab.Process, vocab.Duration} {
+		parts = append(parts, p.Fields[role]...)
+	}
+	firsts := functionsOf(p)
+	for _, first := range firsts[:min(len(firsts), maxPhrases)] {
+		hasPart := func(r plan.Request) bool { return r.Function == first.Function && isPresent(r.In(parts)) }
+		if isOpenPhrase(first, given) && !slices.ContainsFunc(p.Requests, hasPart) {
+			before := len(p.Requests)
+			p.Requests = slices.DeleteFunc(p.Requests, func(r plan.Request) bool { return r.Function == first.Function })
+			a.LeaveOut("lines with "+first.Word, before-len(p.Requests))
+		}
+	}
+}
+
 func askAboutPhrases(p *plan.Plan, given mapping.Mapping, a *plan.Account) {
 	firsts := functionsOf(p)
 	if len(firsts) > maxPhrases {
@@ -25,8 +52,7 @@ func askAboutPhrases(p *plan.Plan, given mapping.Mapping, a *plan.Account) {
 	}
 	askAboutReadsWithoutResults(p, given, firsts, a)
 	for _, r := range firsts {
-		isOpenPhrase := strings.Contains(r.Word, " ") && given.Functions[r.Word] == "" && !lexicon.MayBeFailure(r.Word)
-		if !isOpenPhrase || !isRarePhrase(p, firsts, r) {
+		if !isOpenPhrase(r, given) || !isRarePhrase(p, firsts, r) {
 			continue
 		}
 		a.Ask(&mapping.Question{

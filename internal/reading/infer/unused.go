@@ -121,6 +121,8 @@ func offerResult(p *plan.Plan, c *table.Column) []mapping.Choice {
 	choice := mapping.Choice{Text: "it is the result", Mapping: mapping.WithRole(vocab.Output.String(), c.Name), Support: mapping.Excuse}
 	if stored, _ := storedIn(p, p.Fields[vocab.Value]); findEcho(p, stored, table.Field{c}) != nil {
 		choice.Support = mapping.Possible
+	} else if passes(p, vocab.Flags, c) && !cell.IsNumber(c.At(c.First)) {
+		return asRole(p, vocab.Found, "it says whether a read found a value", mapping.Excuse, c)
 	}
 	return []mapping.Choice{choice}
 }
