@@ -240,3 +240,9 @@ func ParseDuration(v histories.Value) (Stamp, error) {
 	}
 	return took, nil
 }
+
+// IsTime reports whether ParseStamp finds a time in a value.
+func IsTime(v histories.Value) bool {
+	at, err := ParseStamp(v, 0)
+	return err == nil && at.Known
+}

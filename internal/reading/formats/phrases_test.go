@@ -234,6 +234,15 @@ func TestOrdinaryLogsNeedNoQuestion(t *testing.T) {
 		"a remark begins like a request": {
 			"time=0 msg=\"store pool ready\"\n" + "time=5 msg=done op=put key=k value=1 took_ms=1 level=info\n" + "time=9 msg=done op=get key=k value=1 took_ms=1 level=info\n", passes,
 		},
+		"offsets in quotes show a skipped message": {
+			rows(`{"ts_ms":0,"event":"produce","offset":"0","value":"a"} {"ts_ms":1,"event":"produce","offset":"1","value":"b"}` +
+				` {"ts_ms":2,"event":"produce","offset":"2","value":"c"} {"ts_ms":3,"event":"consume","offset":"0","value":"a"}` +
+				` {"ts_ms":4,"event":"consume","offset":"2","value":"c"}`), fails,
+		},
+		"a version in quotes has two values": {
+			rows(`{"op":"put","value":1,"version":"1","start_ms":0,"end_ms":1} {"op":"put","value":2,"version":"2","start_ms":2,"end_ms":3}` +
+				` {"op":"put","value":3,"version":"2","start_ms":4,"end_ms":5} {"op":"get","value":3,"version":"2","start_ms":6,"end_ms":7}`), fails,
+		},
 		"a logger adds more after the object": {
 			fmt.Sprintf(granted, 1, "granted", "a") + fmt.Sprintf(granted, 2, "granted", "b") + fmt.Sprintf(granted, 4, "released", "a"), fails,
 		},
@@ -246,6 +255,13 @@ func TestOrdinaryLogsNeedNoQuestion(t *testing.T) {
 
 func TestAnUnusedFieldThatChangesTheAnswerIsAskedAbout(t *testing.T) {
 	expectOneQuestion(t, []logWithQuestion{
+		{
+			name:   "one read of a short history returns the value of another key",
+			text:   rows("client,op,user,value,start_ms,end_ms 1,put,a,10,0,5 1,get,a,10,6,8 2,put,b,20,10,15 1,get,a,20,20,25 2,get,b,20,30,35"),
+			flags:  "--field key=user",
+			answer: "field: {key: user}",
+			want:   fails,
+		},
 		{
 			name:   "a damaged payload",
 			text:   rows("ts_ms,event,offset,value,payload 0,produce,0,m0,a 1,consume,0,m0,a 2,produce,1,m1,b 3,consume,1,m1,x"),

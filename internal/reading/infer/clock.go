@@ -102,7 +102,7 @@ func offerTimeFields(p *plan.Plan) []mapping.Choice {
 	const maxChoices = 4
 	var pairs, singles []mapping.Choice
 	var names []string
-	candidates := slices.DeleteFunc(freeColumns(p), func(c *table.Column) bool { return !c.Varies || !isTime(c.At(c.First)) })
+	candidates := slices.DeleteFunc(freeColumns(p), func(c *table.Column) bool { return !c.Varies || !cell.IsTime(c.At(c.First)) })
 	for i, c := range candidates {
 		first, _ := cell.ParseStamp(c.At(c.First), vocab.UnitOfField(c.Name))
 		if first.Unit != 0 || vocab.UnixUnit([]int64{first.Whole}) != 0 {

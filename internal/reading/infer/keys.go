@@ -20,6 +20,8 @@ const (
 	// refuted means that most requests lack the field, or that it separates reads from their writes.
 	refuted keySupport = iota
 	unwitnessed
+	// nearlyWitnessed means that it separates only one read from its write, which may be the bug of a short history.
+	nearlyWitnessed
 	witnessed
 )
 
@@ -73,6 +75,8 @@ func supportAsKey(p *plan.Plan, field table.Field) keySupport {
 		return unwitnessed
 	case 4*float64(separated) <= separatedByChance:
 		return witnessed
+	case separated == 1 && linked > 2:
+		return nearlyWitnessed
 	}
 	return refuted
 }

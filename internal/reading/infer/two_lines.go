@@ -41,7 +41,7 @@ func askWhetherRequestsHaveTwoLines(p *plan.Plan, given mapping.Mapping, a *plan
 	}
 	name := guess.column.Name
 	asEvents := mapping.WithRole(vocab.Type.String(), name).With(guessedRole(vocab.ID, guess.id))
-	if p.Fields[vocab.Function][0].Name == name {
+	if p.Has(vocab.Function) && p.Fields[vocab.Function][0].Name == name {
 		asEvents = asEvents.With(mapping.WithRole(vocab.Function.String(), name))
 	}
 	for _, v := range guess.calls {

@@ -95,7 +95,7 @@ func offerKey(p *plan.Plan, c *table.Column) []mapping.Choice {
 	if p.Kind == vocab.Requests && !p.Has(vocab.Key) && !isInNearlyAll {
 		return nil
 	}
-	support, isAllowed := map[keySupport]mapping.Support{witnessed: mapping.Possible, unwitnessed: mapping.Excuse}[supportAsKey(p, field)]
+	support, isAllowed := map[keySupport]mapping.Support{witnessed: mapping.Possible, nearlyWitnessed: mapping.Possible, unwitnessed: mapping.Excuse}[supportAsKey(p, field)]
 	switch {
 	case !isAllowed:
 		return nil
@@ -298,7 +298,7 @@ func offerHolder(p *plan.Plan, c *table.Column) []mapping.Choice {
 	if !repeats(c) || !vocab.HasStandardName(c.Name, vocab.Node) || p.IsRoleGiven(vocab.Node.String()) {
 		return nil
 	}
-	if supportAsKey(p, table.Field{c}) == refuted { // it would part what a holder does from its grant, as a logger's name does
+	if support := supportAsKey(p, table.Field{c}); support == refuted || support == nearlyWitnessed { // it would part what a holder does from its grant, as a logger's name does
 		return nil
 	}
 	return asRole(p, vocab.Node, "it is a part of the instance's name", mapping.Possible, c)

@@ -26,11 +26,11 @@ func passes(p *plan.Plan, test vocab.Test, c *table.Column) bool {
 		vocab.SingleValues:  func() bool { return c.Count > 0 && !c.HasObjects },
 		vocab.OutcomeWords:  func() bool { return some(func(v histories.Value) bool { return p.MeaningOf(v) >= vocab.Happened }) },
 		vocab.PairingIDs:    func() bool { return pairsCallsWithReturns(p, c) },
-		vocab.Times:         func() bool { return some(isTime) },
+		vocab.Times:         func() bool { return some(cell.IsTime) },
 		vocab.Lengths:       func() bool { return some(isLength) },
 		vocab.Flags:         func() bool { return only(cell.IsFlag) },
-		vocab.Numbers:       func() bool { return some(isWhole) },
-		vocab.Versions:      func() bool { return some(isWhole) && (c.Varies || (p.HasOwnNames && c.Name == "version")) },
+		vocab.Numbers:       func() bool { return some(spellsWhole) },
+		vocab.Versions:      func() bool { return some(spellsWhole) && (c.Varies || (p.HasOwnNames && c.Name == "version")) },
 		vocab.Changing:      func() bool { return c.Varies },
 		vocab.NoLabel:       func() bool { return !isLabel(p, c) },
 		vocab.Names:         func() bool { return only(isName) },
@@ -52,17 +52,15 @@ func isLabel(p *plan.Plan, c *table.Column) bool {
 	return !p.HasOwnNames && !c.Varies && c.Count >= max(p.Table.Len(), minLines)
 }
 
-func isTime(v histories.Value) bool {
-	at, err := cell.ParseStamp(v, 0)
-	return err == nil && at.Known
-}
-
 func isLength(v histories.Value) bool {
 	_, err := cell.ParseDuration(v)
-	return err == nil || isTime(v)
+	return err == nil || cell.IsTime(v)
 }
 
 func isWhole(v histories.Value) bool { return cell.IsNumber(cell.Whole(v)) }
+
+// spellsWhole also accepts a number in quotes, as JSON often has for 64 bits.
+func spellsWhole(v histories.Value) bool { return isWhole(cell.AsNumber(v)) }
 
 func isZnode(v histories.Value) bool { return strings.HasPrefix(cell.Word(v), "/") }
 

@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/plan"
 	"github.com/stalemate-io/stalemate/internal/reading/timeline"
@@ -113,6 +114,16 @@ const needsRealTime = "expected invokes, or the times of call and return; withou
 	"so check a level without real time, such as --require causal or sequential, and set no condition or limit on time; " +
 	"if the operations ran one at a time, in the order of the lines, set --order file"
 
+// errNeedsRealTime names the field that should have the times, if there is one.
+func (o *output) errNeedsRealTime() error {
+	for _, c := range o.Table.Columns {
+		if c.Count > 0 && !cell.IsTime(c.At(c.First)) && o.MayHaveRole(vocab.Call, c.Name) {
+			return o.Table.Errorf(c.First, "expected a time such as 1500 or 2026-03-02T10:00:00Z, but %s", cell.DescribeValue(c.Name, c.At(c.First)))
+		}
+	}
+	return o.Table.Errorf(0, needsRealTime)
+}
+
 var noRealTime = histories.Note{
 	Code: histories.CodeNoRealTime,
 	Text: "operations have no invokes, so only the order of each client is known; levels with real time are not decided",
@@ -128,7 +139,7 @@ func (o *output) chooseOrder() error {
 	switch {
 	case o.IsUntimed && (isStated || !slices.ContainsFunc(o.Requests, isOperation)):
 	case o.IsUntimed && (!o.AllowsUntimed || o.Timed || o.ClockError > 0):
-		return o.Table.Errorf(0, needsRealTime)
+		return o.errNeedsRealTime()
 	case o.IsUntimed:
 		o.Warnings = append(o.Warnings, noRealTime)
 	case needsTimes && o.isByFile:
