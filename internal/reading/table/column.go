@@ -25,6 +25,9 @@ type Column struct {
 	positions []int32
 	// derive is set if the column is not stored, but computed from another one.
 	derive func(row int) histories.Value
+	// distinct has the different values in the rows before searched.
+	distinct Dictionary[histories.Value]
+	searched int
 	// isTag is set by AsTag.
 	isTag bool
 }

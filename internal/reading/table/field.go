@@ -80,6 +80,11 @@ type Dictionary[T comparable] struct {
 	numbers map[T]int32
 }
 
+// NewDictionary returns a dictionary with room for some values.
+func NewDictionary[T comparable](size int) Dictionary[T] {
+	return Dictionary[T]{Values: make([]T, 0, size), numbers: make(map[T]int32, size)}
+}
+
 // Number returns the number of a value, and reports whether the value is new.
 func (d *Dictionary[T]) Number(v T) (number int32, isNew bool) {
 	const maxSearched = 8 // most fields have no more values, and comparing is faster than hashing
@@ -104,13 +109,13 @@ func (c *Column) Distinct(limit int) []histories.Value {
 	if !c.Varies {
 		return []histories.Value{c.firstValue}[:min(c.Count, 1)]
 	}
-	var seen Dictionary[histories.Value]
-	for row := c.First; row < c.table.Len() && len(seen.Values) < limit; row++ {
-		if v := c.At(row); !v.IsNil() {
+	seen := &c.distinct
+	for c.searched = max(c.searched, c.First); c.searched < c.table.Len() && len(seen.Values) < limit; c.searched++ {
+		if v := c.At(c.searched); !v.IsNil() {
 			seen.Number(v)
 		}
 	}
-	return seen.Values
+	return slices.Clone(seen.Values[:min(len(seen.Values), limit)])
 }
 
 // Meets reports whether some row has a value in both columns.

@@ -110,7 +110,8 @@ func (m messageMap[T]) at(id messageID) *T {
 
 // translateMessages translates messages with offsets to the model log, and others to the operations of a queue.
 func translateMessages(o *output, requests []plan.Request) error {
-	l := &messageLog{output: o, parties: map[party]*party{}}
+	const linesOfMessage = 2 // its send and its delivery
+	l := &messageLog{output: o, parties: map[party]*party{}, values: table.NewDictionary[histories.Value](len(requests) / linesOfMessage)}
 	messages, err := l.parse(requests)
 	if err != nil {
 		return err
