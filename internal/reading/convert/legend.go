@@ -5,7 +5,7 @@ package convert
 const legendOfFunctions = `For FUNCTION, put what the line says, or none to leave such lines out:
   requests   read, write, delete, cas, transfer
   counters   read, increment, decrement; add --returns increment=new if the line has the new total, and the same for decrement
-             (for the first value, use none, and give it with --initial)
+             (if all are opened with the same value, use none for that line, and add --initial VALUE)
   messages   send; poll for the one line that counts as the delivery; drain if the queue is empty
   locks      acquired, renewed, works (as the holder), released
   elections  leads, follows, resigns, works; poll if a script asked a node who leads

@@ -253,6 +253,16 @@ func TestOrdinaryLogsNeedNoQuestion(t *testing.T) {
 	}
 }
 
+func TestAPhraseThatNamesAKeyIsNoRemark(t *testing.T) {
+	const log = `msg=put key=cart value=new start_ms=0 end_ms=1
+msg=get key=cart value=new start_ms=2 end_ms=3
+msg="get cart old" start_ms=4
+`
+	if got, err := answerAsCommand(t, convert.Options{}, 0, log); got == passes {
+		t.Errorf("got %s (%v), although the last line may be a stale read", got, err)
+	}
+}
+
 func TestAnUnusedFieldThatChangesTheAnswerIsAskedAbout(t *testing.T) {
 	expectOneQuestion(t, []logWithQuestion{
 		{

@@ -37,7 +37,11 @@ func leaveOutRemarks(p *plan.Plan, given mapping.Mapping, a *plan.Account) {
 	firsts := functionsOf(p)
 	for _, first := range firsts[:min(len(firsts), maxPhrases)] {
 		hasPart := func(r plan.Request) bool { return r.Function == first.Function && isPresent(r.In(parts)) }
-		if isOpenPhrase(first, given) && !slices.ContainsFunc(p.Requests, hasPart) {
+		if !isOpenPhrase(first, given) || slices.ContainsFunc(p.Requests, hasPart) {
+			continue
+		}
+		hasPartsInText := hasVariableParts(first.Word) || relevanceTest(p, p.Fields[vocab.Function])(first.Last())
+		if !hasPartsInText {
 			before := len(p.Requests)
 			p.Requests = slices.DeleteFunc(p.Requests, func(r plan.Request) bool { return r.Function == first.Function })
 			a.LeaveOut("lines with "+first.Word, before-len(p.Requests))

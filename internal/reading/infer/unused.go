@@ -105,8 +105,8 @@ func offerKey(p *plan.Plan, c *table.Column) []mapping.Choice {
 	return asRole(p, vocab.Key, "it is the key", support, field...)
 }
 
-// offerResult is for a field in which only reads have more than an outcome, if that was written. The value of a read may be only
-// what its client hoped for.
+// offerResult is for a field in which only reads have more than an outcome, if that was written. The value of a read may
+// be only what its client hoped for.
 func offerResult(p *plan.Plan, c *table.Column) []mapping.Choice {
 	isOfChange := func(r plan.Request) bool {
 		v := r.In(table.Field{c})
