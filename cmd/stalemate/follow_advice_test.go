@@ -21,9 +21,11 @@ const shellWord = `(?:'[^']*'|\\.|[^\s';)])+`
 var (
 	// advisedFlags matches the flags on a line of their own, at the end of a command, or after a word such as "set".
 	advisedFlags = regexp.MustCompile(`(?m)(?:^ {4}|^  stalemate check \S+(?: --merge)? |\b(?:set|add|with|as in) )((?:--[a-z-]+(?:[ =]` + shellWord + `)?(?: |$|[;)]))*--[a-z-]+(?:[ =]` + shellWord + `)?)`)
-	offersNames  = regexp.MustCompile(`candidates: |NAME is one of |, found [^;]*; name`)
+	offersNames  = regexp.MustCompile(`candidates: |have no role: |NAME is one of |, found [^;]*; name`)
 	// blankInAdvice matches what the user has to fill in.
 	blankInAdvice = regexp.MustCompile(`NAME|FUNCTION|WORD`)
+	// legend matches what a screen says about the blanks. Its flags are only for a user who fills these in.
+	legend        = regexp.MustCompile(`(?s)\nFor (?:NAME|FUNCTION), put .*`)
 	quotedOrPlain = regexp.MustCompile(`(?:'[^']*'|\S)+`)
 	// flagsOfReading say how to read a file. Other flags change what is required of it.
 	flagsOfReading = []string{"--field", "--function", "--word", "--returns", "--ignore", "--skip", "--time-unit", "--duration-unit", "--leader-per", "--offset-reset", "--order", "--pattern", "--keyed"}
@@ -31,6 +33,7 @@ var (
 
 // adviceIn returns the lists of arguments that an output offers, except those that the user has to complete.
 func adviceIn(out string) (all [][]string) {
+	out = legend.ReplaceAllString(out, "")
 	out = regexp.MustCompile(`\n {8}`).ReplaceAllString(out, " ") // the notes of a result are wrapped
 	for _, match := range advisedFlags.FindAllStringSubmatch(out, -1) {
 		var args []string

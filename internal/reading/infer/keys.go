@@ -20,7 +20,8 @@ const (
 	// refuted means that most requests lack the field, or that it separates reads from their writes.
 	refuted keySupport = iota
 	unwitnessed
-	// nearlyWitnessed means that it separates only one read from its write, which may be the bug of a short history.
+	// nearlyWitnessed means that it separates only one read from its write, which may be the bug of a short
+	// history that has no other key.
 	nearlyWitnessed
 	witnessed
 )
@@ -75,7 +76,7 @@ func supportAsKey(p *plan.Plan, field table.Field) keySupport {
 		return unwitnessed
 	case 4*float64(separated) <= separatedByChance:
 		return witnessed
-	case separated == 1 && linked > 2:
+	case separated == 1 && linked > 2 && !p.Has(vocab.Key):
 		return nearlyWitnessed
 	}
 	return refuted
