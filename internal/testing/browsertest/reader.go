@@ -89,7 +89,8 @@ func (tab *Tab) Focus(selector string) {
 // Choose chooses an option of a select by typing its text.
 func (tab *Tab) Choose(selector, text string) {
 	tab.t.Helper()
-	Eval[bool](tab, `(document.activeElement.blur(), true)`) // which makes a select forget what was typed before
+	// Losing the focus makes a select forget what was typed before. The page may still be loading.
+	tab.Await(fmt.Sprintf(`(document.querySelector(%q).blur(), true)`, selector))
 	tab.Focus(selector)
 	tab.Press(text)
 	tab.Await(fmt.Sprintf(`document.querySelector(%q).selectedOptions[0].text === %q`, selector, text))
