@@ -48,7 +48,7 @@ func TestRareLogsGetTheTruthOrAQuestion(t *testing.T) {
 	for _, c := range []struct {
 		kind string
 		seed uint64
-	}{{"transactions", 957}, {"tokens", 719}, {"tokens", 867}, {"queue", 657}, {"queue", 652}, {"queue", 960}, {"set", 816}} {
+	}{{"transactions", 957}, {"tokens", 719}, {"tokens", 867}, {"queue", 657}, {"queue", 652}, {"queue", 960}, {"set", 816}, {"set", 288}, {"counter", 709}} {
 		log := formatstest.NewLog(c.kind, c.seed)
 		if _, complaint := patientUser(t).review(log, withMappingFile(t, t.TempDir(), log.Mapping)); complaint != "" {
 			t.Errorf("%s, seed %d: %s", c.kind, c.seed, complaint)

@@ -197,9 +197,11 @@ func decideKind(p *plan.Plan, given mapping.Mapping, a *plan.Account) error {
 		best = roles
 		p.Fields[vocab.Function] = roles.field
 	case best.total == 0 && !given.IsRoleGiven(vocab.Function.String()) && !(p.HasOwnNames && len(named) > 0):
-		// A field with only one known word may be anything, as reason=locked is, unless it has no other word.
+		// A field with only one known word may be anything, as reason=locked is, unless it has no other word. In our own
+		// format, events without a function would otherwise count as transactions.
 		isConvincing := func(field table.Field) bool {
-			return len(bestAmong(p, []table.Field{field}).lines) > 1 || (len(named) == 0 && !field[0].Varies)
+			oneWordIsEnough := len(named) == 0 && (p.HasOwnNames || !field[0].Varies)
+			return oneWordIsEnough || len(bestAmong(p, []table.Field{field}).lines) > 1
 		}
 		best = bestAmong(p, xslices.Filter(otherFunctionFields(p), isConvincing))
 		a.Guessed = a.Guessed.With(guessedRole(vocab.Function, best.field))
