@@ -159,8 +159,9 @@ func (s *readingSearch) answerFor(parent branch, q *mapping.Question, c mapping.
 		only.Choices = []mapping.Choice{q.Choices[0], c}
 		next.origin = []convert.OpenPoint{{Question: &only, Answers: []string{string(parent.answer), string(judged.Answer)}}}
 	}
-	excusesAnything := (next.isFarFetched && judged.doubtsAllChanges) || (parent.isFarFetched && judged.Answer == undecidedByDamage)
-	if excusesAnything || !counts(c.Support, judged.Answer) {
+	excusesAnything := next.isFarFetched && judged.doubtsAllChanges
+	isDamagedByChoices := parent.isFarFetched && judged.Answer == undecidedByDamage
+	if excusesAnything || isDamagedByChoices || !counts(c.Support, judged.Answer) {
 		// The choice may count together with another one, as a lease does with the right unit.
 		s.addBranch(next, c)
 		s.tried[flags] = ""
@@ -225,7 +226,8 @@ func (s *readingSearch) mayMatter(c mapping.Choice) bool {
 	// Who made an operation does not matter for linearizability. But in a log of locks, for example, it
 	// decides which operations there are.
 	isAboutSessions := c.Fields["node"]+c.Fields["process"] != "" && !s.first.IsTranslated()
-	cannotBreakPass := c.Support == mapping.Excuse || c.Support == mapping.Weaker || (isAboutSessions && s.judged.Class == verdicts.ClassLinearizable)
+	demandsLess := c.Support == mapping.Excuse || c.Support == mapping.Weaker
+	cannotBreakPass := demandsLess || (isAboutSessions && s.judged.Class == verdicts.ClassLinearizable)
 	return s.judged.Answer != passes || !cannotBreakPass
 }
 

@@ -91,7 +91,7 @@ func decideWithoutTimes(p *plan.Plan, a *plan.Account) {
 		return
 	}
 	if len(choices) == 0 {
-		choices = []mapping.Choice{{Text: "NAME has the time of each line", Mapping: mapping.WithRole(vocab.Time.String(), "NAME")}}
+		choices = []mapping.Choice{asTimeOfLines("NAME")}
 	}
 	a.Ask(&mapping.Question{ID: "role time", Text: "no field is known to have the times", Row: int(p.Requests[0].Call), Choices: choices, NeedsUser: true})
 }
@@ -106,7 +106,7 @@ func offerTimeFields(p *plan.Plan) []mapping.Choice {
 	for i, c := range candidates {
 		first, _ := cell.ParseStamp(c.At(c.First), vocab.UnitOfField(c.Name))
 		if first.Unit != 0 || vocab.UnixUnit([]int64{first.Whole}) != 0 {
-			singles = append(singles, mapping.Choice{Text: c.Name + " has the time of each line", Mapping: mapping.WithRole(vocab.Time.String(), c.Name)})
+			singles = append(singles, asTimeOfLines(c.Name))
 			names = xslices.AppendNew(names, c.Name)
 		}
 		if i+1 < len(candidates) && isNeverLater(p, c, candidates[i+1]) && vocab.UnitOfField(c.Name) == vocab.UnitOfField(candidates[i+1].Name) {
@@ -117,7 +117,7 @@ func offerTimeFields(p *plan.Plan) []mapping.Choice {
 	}
 	for _, c := range p.Fields[vocab.Duration] {
 		if c.Varies && neverFalls(c, p.Table.Len()) { // such as the time that has elapsed since the start
-			singles = slices.Insert(singles, 0, mapping.Choice{Text: c.Name + " has the time of each line", Mapping: mapping.WithRole(vocab.Time.String(), c.Name)})
+			singles = slices.Insert(singles, 0, asTimeOfLines(c.Name))
 		}
 	}
 	all := append(pairs, singles...)
@@ -126,6 +126,10 @@ func offerTimeFields(p *plan.Plan) []mapping.Choice {
 		all = append(all, mapping.Choice{Text: "the requests have no times", Mapping: mapping.Ignoring(names...)})
 	}
 	return all
+}
+
+func asTimeOfLines(field string) mapping.Choice {
+	return mapping.Choice{Text: field + " has the time of each line", Mapping: mapping.WithRole(vocab.Time.String(), field)}
 }
 
 func neverFalls(c *table.Column, rows int) bool {

@@ -52,7 +52,8 @@ func hasFewWords(p *plan.Plan, c *table.Column) bool {
 	values := c.Distinct(maxLineKinds)
 	lacksWords := func(v histories.Value) bool { return split.FixedWords(cell.Word(v)) == "" }
 	isInMostLines := 2*c.Count > p.Table.Len()
-	return isInMostLines && repeats(c) && len(values) < maxLineKinds && !slices.ContainsFunc(values, lacksWords)
+	hasFewValues := len(values) < maxLineKinds && repeats(c)
+	return isInMostLines && hasFewValues && !slices.ContainsFunc(values, lacksWords)
 }
 
 // countTypicalRows counts the first rows that fill the same fields as the previous row with their value in a column.

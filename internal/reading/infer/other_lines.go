@@ -56,6 +56,7 @@ func askAboutOtherLines(p *plan.Plan, given mapping.Mapping, a *plan.Account) er
 	}
 	text := slices.Concat(p.Fields[vocab.Function], p.Table.Find(vocab.Unmatched))
 	isRelevant := relevanceTest(p, text)
+	hasOpenQuestion := needsUser(a)
 	var words table.Dictionary[string]
 	var wordRows []int
 	lines := map[string]int{}
@@ -67,11 +68,12 @@ func askAboutOtherLines(p *plan.Plan, given mapping.Mapping, a *plan.Account) er
 		isOperation := isPresent(v) && column == 0 && p.Kind == vocab.Requests && !isText(text[column])
 		isSentence := isPresent(v) && (text[column].Name == vocab.Unmatched || hasVariableParts(word))
 		// While the user has yet to name the key or the value, any line with a word may turn out to have one.
-		mayBeLeftOut := hasRequests && !isOperation && (!p.IsTentative || v.IsNil())
+		mayGetRole := p.IsTentative && isPresent(v)
+		mayBeLeftOut := hasRequests && !isOperation && !mayGetRole
 		switch {
 		case mayBeLeftOut && !isRelevant(row):
 			a.LeaveOut("lines that are no requests", 1)
-		case functionOf(p, p.Kind, word) != "" && needsUser(a): // only its type is unknown, which has its own question
+		case hasOpenQuestion && functionOf(p, p.Kind, word) != "": // only its type is unknown, which has its own question
 		case isSentence:
 			sentence, _ := v.AsString()
 			sentences = append(sentences, cmp.Or(sentence, word))
@@ -141,7 +143,8 @@ func otherRows(p *plan.Plan) (rows []int) {
 		lacksType := p.HasCalls && meaning == 0
 		name := nameOf(wordOf(p.Fields[vocab.Function].At(row)))
 		isSkipped := name == vocab.None || cell.IsFilled(skipped.At(row))
-		if !isReturn && !isSkipped && (lacksType || name == "") {
+		isUnknown := lacksType || name == ""
+		if isUnknown && !isReturn && !isSkipped {
 			rows = append(rows, row)
 		}
 	}

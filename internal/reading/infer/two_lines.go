@@ -3,6 +3,7 @@ package infer
 import (
 	"slices"
 
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
@@ -79,7 +80,7 @@ func guessTypeByWords(p *plan.Plan) (_ typeGuess, isFound bool) {
 	for _, c := range freeColumns(p) {
 		words := c.Distinct(maxTypes)
 		if len(words) < maxTypes && slices.ContainsFunc(words, isCall) && slices.ContainsFunc(words, isReturn) {
-			calls := slices.DeleteFunc(slices.Clone(words), func(v histories.Value) bool { return !isCall(v) })
+			calls := xslices.Filter(words, isCall)
 			return typeGuess{column: c, calls: calls, returns: slices.DeleteFunc(words, isCall)}, true
 		}
 	}
@@ -148,9 +149,14 @@ func findPairs(p *plan.Plan, pairing table.Field, isID bool) (pairs []linePair) 
 	for row, f := range requests {
 		who := caller{p.Table.FileOf(row), pairing.At(row)}
 		pair, isOpen := open[who]
-		switch isMarker := f != nil && f.IsMarker(); {
-		case isMarker, pairing != nil && who.name.IsNil(), !isOpen && f == nil:
-		case isID && isClosed[who], isOpen && f != nil && f.Name != pair.function:
+		isMarker := f != nil && f.IsMarker()
+		lacksCaller := pairing != nil && who.name.IsNil()
+		isRemark := !isOpen && f == nil
+		reusesID := isID && isClosed[who]
+		changesFunction := isOpen && f != nil && f.Name != pair.function
+		switch {
+		case isMarker, lacksCaller, isRemark:
+		case reusesID, changesFunction:
 			return nil
 		case !isOpen:
 			open[who] = linePair{first: row, function: f.Name}
@@ -175,7 +181,9 @@ func separate(pairs []linePair, c *table.Column) (_ typeGuess, separates bool) {
 	for _, pair := range pairs {
 		first, second := c.At(pair.first), c.At(pair.second)
 		earlier, isKnown := callOf[pair.function]
-		if first.IsNil() || second.IsNil() || (isKnown && earlier != first) {
+		lacksWord := first.IsNil() || second.IsNil()
+		hasOtherCallWord := isKnown && earlier != first
+		if lacksWord || hasOtherCallWord {
 			return typeGuess{}, false
 		}
 		callOf[pair.function] = first

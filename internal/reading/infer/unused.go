@@ -110,7 +110,8 @@ func offerKey(p *plan.Plan, c *table.Column) []mapping.Choice {
 func offerResult(p *plan.Plan, c *table.Column) []mapping.Choice {
 	isOfChange := func(r plan.Request) bool {
 		v := r.In(table.Field{c})
-		return !vocab.Observes(r.Name) && !hasAmount(r) && cell.IsFilled(v) && p.MeaningOf(v) == 0
+		isChange := !vocab.Observes(r.Name) && !hasAmount(r)
+		return isChange && cell.IsFilled(v) && p.MeaningOf(v) == 0
 	}
 	isConstant := c.Count >= max(len(p.Requests), 2) && !changesInSuccesses(p, c)
 	// A field that is called the result keeps that role, unless it has outcomes.
