@@ -36,6 +36,14 @@ var ErrNothingChecked = prepare.ErrNothingChecked
 // The verdict says whether the promised level held. For a pass or a failure, which also considers lost writes and
 // whether the history could have failed, use [github.com/stalemate-io/stalemate.Check].
 func Check(ctx context.Context, h *histories.History, o Options) (*Verdict, error) {
+	v, err := checkWithoutLog(ctx, h, o)
+	if err != nil {
+		return nil, err
+	}
+	return withDoubtsInKept(v), nil
+}
+
+func checkWithoutLog(ctx context.Context, h *histories.History, o Options) (*Verdict, error) {
 	if h.Instances() != nil {
 		v, err := checkElection(h, o)
 		if err != nil {
@@ -102,7 +110,6 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 	if v.logged != nil {
 		v.logged.takeCheckedReads()
 	}
-	v.alignDoubts()
 	v.warnOfChangedType(h, &o)
 
 	// 3. Find the facts about the whole history, such as lost writes and stuck nodes.

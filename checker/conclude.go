@@ -22,7 +22,6 @@ import (
 //	Class     one word for what the system did: ordered lag
 //	Kept      the answer to whether the promised level held: violated
 //	Reason    a sentence that explains the answer
-//	Doubts    why the answer is undecided; here there are none
 //
 // The file has four parts, in the order in which a check needs them:
 //
@@ -30,12 +29,11 @@ import (
 //  2. concludePaths combines the verdicts of several read paths.
 //  3. Some histories need a special conclusion: an election, a history without real time, and a history with the
 //     system's own log of committed writes.
-//  4. limitOrderedLag and withholdPromise add what only the whole history shows, such as a node that will never
-//     catch up. They never improve Kept.
+//  4. limitOrderedLag adds what only the whole history shows, such as a node that will never catch up. It never
+//     improves Kept.
 //
-// Two more steps are in package verdicts, since a run may call them later. SetLost adds the acknowledged writes that
-// are lost. Doubt turns a pass into undecided, for example because the run did not finish. Package policy finally
-// compares the verdict with what the user requires.
+// Doubts, such as a run that did not finish, are recorded beside these parts. Package policy compares both with what the
+// user requires.
 
 // Part 1: one read path.
 
@@ -50,7 +48,7 @@ func conclude(f *findings.Path, d *catalog.Descriptor) *draft {
 	v.Kept = verdicts.Worse(v.Kept, keptLimit)
 	v.Reason = cmp.Or(f.GivenReason, v.reasonOf(f, d))
 	if f.HitSearchLimit {
-		v.SetDoubtIfUndecided(verdicts.CodeSearchLimit)
+		v.UndecidedCode = verdicts.CodeSearchLimit
 	}
 	// If the user accepts some anomalies, the levels still count them, but the answer does not.
 	if f.IgnoringAllowed != nil {
@@ -104,7 +102,7 @@ func (v *draft) concludeWithoutClients() {
 	if v.Promise.NeedsClients() && v.Levels[v.Promise] == Undecided && v.Kept != Violated {
 		v.Kept = Undecided
 		v.Reason = fmt.Sprintf("%s is about the order within each client, but %s; %s", v.Promise, noClientsText, recordClientsAdvice)
-		v.SetDoubtIfUndecided(verdicts.CodeNoClients)
+		v.UndecidedCode = verdicts.CodeNoClients
 	}
 }
 
@@ -126,8 +124,19 @@ func unexaminedVerdict(like *draft, d *catalog.Descriptor, promise verdicts.Leve
 	v := conclude(f, d)
 	// The path is undecided even if it promised nothing, since a limit on staleness was not examined either.
 	v.Kept = Undecided
-	v.SetDoubtIfUndecided(verdicts.CodeSearchLimit)
+	v.UndecidedCode = verdicts.CodeSearchLimit
 	return v
+}
+
+// concludeUncertain is for a history that keeps its levels only under the more lenient of two possible meanings.
+func (v *draft) concludeUncertain(why string) {
+	for l := range v.Levels {
+		if l != None {
+			v.Levels[l] = Undecided
+		}
+	}
+	v.concludeLevels()
+	v.Reason = why
 }
 
 // Part 2: several read paths.
@@ -151,6 +160,7 @@ func (v *draft) concludePaths() {
 	}
 	v.Promise = worstByAnswer.Promise
 	v.Kept = worstByAnswer.Kept
+	v.UndecidedCode = worstByAnswer.UndecidedCode
 	v.Class = v.paths[worstByClass].Class
 	v.mergeLevelsOfPaths(names)
 	v.Reason = v.reasonOfPaths(names, worstByClass)
@@ -224,7 +234,6 @@ func (v *draft) concludeElection() {
 	default:
 		v.Class = ClassUndecided
 	}
-	v.SetDoubtIfUndecided(verdicts.CodeNotDecided)
 }
 
 // concludeWithoutRealTime concludes a verdict on a history that records only responses, and no
@@ -234,6 +243,7 @@ func (v *draft) concludeElection() {
 // timed is the verdict of the ordinary check, which had to assume a real-time order. Its answer is
 // used only for a promise that does not depend on that order. See untimed.go.
 func (v *draft) concludeWithoutRealTime(timed *draft) {
+	v.Doubts = timed.Doubts
 	v.concludeLevels()
 	if !v.Promise.NeedsRealTime() {
 		v.Kept = timed.Kept
@@ -253,11 +263,11 @@ func (v *draft) concludeWithoutRealTime(timed *draft) {
 		v.Reason = string(v.Promise) + " holds; without invokes, nothing shows whether reads were stale"
 	case v.Promise.NeedsRealTime():
 		v.Reason = fmt.Sprintf("%s needs real time, and the history has no invokes; require a level such as %s", v.Promise, Causal)
-		v.SetDoubtIfUndecided(histories.CodeNoRealTime)
+		v.UndecidedCode = histories.CodeNoRealTime
 	default:
 		// The promise needs no real time, so the answer came from timed. Use its explanation too.
 		v.Reason = timed.Reason
-		v.Doubts = timed.Doubts
+		v.UndecidedCode = timed.UndecidedCode
 	}
 }
 
@@ -324,7 +334,12 @@ func (v *draft) concludeProvenLoss() {
 	v.concludeLevels()
 	v.Reason = v.LostText()
 	v.ReasonBesidesLoss = ""
-	v.alignDoubts()
+}
+
+// withDoubtsInKept is for a program that reads only the field Kept, which must not overlook a doubt.
+func withDoubtsInKept(v *Verdict) *Verdict {
+	v.Kept = v.Answer()
+	return v
 }
 
 // Part 4: later corrections.
@@ -358,7 +373,6 @@ func (v *draft) concludePathsAgain() {
 	if v.Lost != nil {
 		v.SetLost(*v.Lost) // puts the lost writes before the new reason
 	}
-	v.alignDoubts()
 }
 
 // limitOwnOrderedLag does the work of limitOrderedLag in a draft that has no separate verdict for the path. If ordered
@@ -386,50 +400,6 @@ func (v *draft) limitOwnOrderedLag(why verdicts.Note, proof *Anomaly) {
 	}
 	if v.Promise.Implies(OrderedLag) {
 		v.Kept = verdicts.Worse(v.Kept, limit)
-		v.Doubts = nil
-		v.SetDoubtIfUndecided(why.Code)
-	}
-}
-
-// withholdPromise turns a promise that holds into undecided, and leaves the levels as they are.
-func (v *draft) withholdPromise(why verdicts.Note) {
-	if v.Kept == Holds {
-		v.Kept = Undecided
-		v.Reason = why.Text
-		v.Doubts = []verdicts.Note{why}
-	}
-	if v.WithLog != nil && v.WithLog.Kept == Holds {
-		v.WithLog.Kept = Undecided
-	}
-}
-
-// alignDoubts makes Doubts agree with Kept and Reason, in v, in its paths and in its verdict with the
-// log. A decided verdict gets no doubt. An undecided verdict gets exactly one, whose text is Reason.
-// The code of that doubt is the first of these that exists:
-//
-//   - the code of the verdict's first doubt so far
-//   - CodeNoClients, if the doubt of a path has that code
-//   - CodeSearchLimit, if the doubt of a path has that code
-//   - CodeNotDecided
-func (v *draft) alignDoubts() {
-	if v.Kept != Undecided {
-		v.Doubts = nil
-	}
-	code := verdicts.CodeNotDecided
-	for _, path := range v.paths {
-		path.alignDoubts()
-		if len(path.Doubts) == 0 || code == verdicts.CodeNoClients {
-			continue
-		}
-		if ofPath := path.Doubts[0].Code; ofPath == verdicts.CodeNoClients || ofPath == verdicts.CodeSearchLimit {
-			code = ofPath
-		}
-	}
-	if len(v.Doubts) > 0 {
-		code = v.Doubts[0].Code
-	}
-	v.SetDoubtIfUndecided(code)
-	if v.logged != nil {
-		v.logged.alignDoubts()
+		v.UndecidedCode = why.Code
 	}
 }

@@ -63,7 +63,7 @@ func analyze(h *histories.History, d *catalog.Descriptor, losses loss.Found) ana
 // decide completes v, which has the levels of each path, from the analysis of the whole history and the
 // requirements in o. A fact changes a level, and not directly the answer to a promise. So a policy,
 // which reads the levels, comes to the same answer as the promise does. The exception is a silent path: it has no
-// levels, so decideSilentPaths changes the answer, and records that in Facts.UntestedPromises.
+// levels, so decideSilentPaths lists it in Facts.UntestedPromises.
 //
 // The order of the steps matters, since later ones read what earlier ones have set. It is also the order of the warnings.
 func (v *draft) decide(h *histories.History, a analysis, o *Options) {
@@ -93,8 +93,7 @@ func (v *draft) decide(h *histories.History, a analysis, o *Options) {
 	v.decideSilentPaths(h, a.silentReads, o)
 	v.addProofOfLostAppend(h, a.Misses.Lost, o)
 
-	// 4. Doubts come last, because they turn all that still holds into undecided, including the decision that no write
-	// was lost.
+	// 4. The doubts, which change no fact.
 	for _, doubt := range a.doubts {
 		v.Doubt(doubt.Code, doubt.Text)
 	}

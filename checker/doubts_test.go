@@ -37,8 +37,8 @@ func TestBrokersThatFellSilentAreNamed(t *testing.T) {
 		if test.want != "" {
 			answer, want = checker.Undecided, []verdicts.Note{{Code: verdicts.CodeNoFinalAnswer, Text: test.want}}
 		}
-		if v := checktest.CheckJSONL(t, before+test.final, nil, o); v.Answer() != answer || !slices.Equal(v.Doubts, want) {
-			t.Errorf("%s: %s, doubts %v", test.rule, v.Answer(), v.Doubts)
+		if v := checktest.CheckJSONL(t, before+test.final, nil, o); v.Answer() != answer || !slices.Equal(v.WhyUndecided(), want) {
+			t.Errorf("%s: %s, doubts %v", test.rule, v.Answer(), v.WhyUndecided())
 		}
 	}
 }
@@ -57,13 +57,13 @@ func TestAHistoryThatNeverSettledDoesNotPass(t *testing.T) {
 		{"a violation", answeredAt("n1", "", "write", "1"), answeredAt("n1", "", "read", "2"), nil, checker.Violated},
 	} {
 		v := checktest.CheckJSONL(t, test.before+finalReadsEvent(false)+test.final, test.log, checker.Options{})
-		doubted := slices.ContainsFunc(v.Doubts, func(n verdicts.Note) bool { return n.Code == verdicts.CodeUnsettled })
-		if v.Answer() != test.want || !v.Warns(verdicts.CodeUnsettled) || doubted != (test.want == checker.Undecided) || len(v.StrongestHeld) > 0 {
-			t.Errorf("%s: %s, strongest held %v, doubts %v, warnings %v", test.name, v.Answer(), v.StrongestHeld, v.Doubts, v.Notes)
+		doubted := slices.ContainsFunc(v.WhyUndecided(), func(n verdicts.Note) bool { return n.Code == verdicts.CodeUnsettled })
+		if v.Answer() != test.want || !v.Warns(verdicts.CodeUnsettled) || doubted != (test.want == checker.Undecided) || len(v.StrongestHeld) == 0 {
+			t.Errorf("%s: %s, strongest held %v, doubts %v, warnings %v", test.name, v.Answer(), v.StrongestHeld, v.WhyUndecided(), v.Notes)
 		}
 		for name, path := range v.Paths {
-			if path.Kept != checker.Undecided || len(path.Doubts) != 1 {
-				t.Errorf("%s: path %s: %s, doubts %v", test.name, name, path.Kept, path.Doubts)
+			if path.Kept != checker.Holds {
+				t.Errorf("%s: path %s: %s, doubts %v", test.name, name, path.Kept, path.WhyUndecided())
 			}
 		}
 		if v := checktest.CheckJSONL(t, test.before+finalReadsEvent(true)+test.final, test.log, checker.Options{}); v.Answer() == checker.Undecided || v.Warns(verdicts.CodeUnsettled) {
@@ -72,23 +72,16 @@ func TestAHistoryThatNeverSettledDoesNotPass(t *testing.T) {
 	}
 }
 
-func TestADoubtReachesTheJudgementWithTheLog(t *testing.T) {
-	second := verdicttest.OfReads(verdicts.PathResult{
-		Kept: checker.Holds, Class: checker.ClassLinearizable,
-		Levels: map[checker.Level]checker.Answer{checker.Linearizable: checker.Holds},
-	})
+func TestTheSystemsLogRemovesNoDoubt(t *testing.T) {
 	v := verdicttest.OfHistory(verdicts.HistoryResult{
 		PathResult: verdicts.PathResult{Kept: checker.Undecided, Reason: "open"},
-		WithLog:    &verdicts.WithLog{Kept: checker.Holds, Judgement: &second.HistoryResult},
+		WithLog:    &verdicts.WithLog{Kept: checker.Holds},
 	})
 	v.Doubt(verdicts.CodeRunFailed, "it failed")
 	v.Doubt(verdicts.CodeRunFailed, "it failed")
 	want := []verdicts.Note{{Code: verdicts.CodeRunFailed, Text: "it failed"}}
-	if v.Answer() != checker.Undecided || v.Reason != "open" || !slices.Equal(v.Notes, want) || !slices.Equal(v.Doubts, []verdicts.Note{{Code: verdicts.CodeNotDecided, Text: "open"}, want[0]}) {
-		t.Errorf("%s: %s, warnings %v, doubts %v", v.Answer(), v.Reason, v.Notes, v.Doubts)
-	}
-	if second.Kept != checker.Undecided || second.Class != checker.ClassUndecided || second.Levels[checker.Linearizable] != checker.Undecided || !slices.Equal(second.Doubts, want) {
-		t.Errorf("with the log: %+v", second)
+	if v.Answer() != checker.Undecided || !slices.Equal(v.Notes, want) || !slices.Equal(v.WhyUndecided(), want) {
+		t.Errorf("%s, warnings %v, doubts %v", v.Answer(), v.Notes, v.WhyUndecided())
 	}
 }
 
@@ -106,8 +99,8 @@ func TestAStoredVerdictGetsItsCodes(t *testing.T) {
 		}
 		return all
 	}
-	got := fmt.Sprint(codes(v.Notes), codes(v.Doubts), codes(v.Paths["a"].Doubts), codes(v.Paths["b"].Doubts), codes(v.Paths["c"].Doubts))
-	if want := "[no-write unsettled] [unsettled] [unsettled] [not-decided unsettled] []"; got != want {
+	got := fmt.Sprint(codes(v.Notes), codes(v.WhyUndecided()), codes(v.Paths["a"].WhyUndecided()), codes(v.Paths["b"].WhyUndecided()), codes(v.Paths["c"].WhyUndecided()))
+	if want := "[no-write unsettled] [unsettled] [unsettled] [not-decided] []"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
@@ -116,8 +109,8 @@ func TestTheReasonNamesThePathThatIsUndecided(t *testing.T) {
 	history := answeredAt("n1", "", "write", "1") + answeredAt("n1", "free", "read", "2") +
 		answeredAt("n1", "late", "read", "1") + answeredAt("n1", "", "write", "3")
 	v := checktest.CheckJSONL(t, history, nil, checker.Options{Promises: map[string]checker.Level{"free": checker.None, "late": checker.Eventual}})
-	if want := "; path late: " + v.Paths["late"].Reason; v.Kept != checker.Undecided || v.Class != checker.ClassDivergent || !strings.HasSuffix(v.Doubts[0].Text, want) {
-		t.Errorf("%s, %s: %v, want the end %q", v.Class, v.Kept, v.Doubts, want)
+	if want := "; path late: " + v.Paths["late"].Reason; v.Kept != checker.Undecided || v.Class != checker.ClassDivergent || !strings.HasSuffix(v.WhyUndecided()[0].Text, want) {
+		t.Errorf("%s, %s: %v, want the end %q", v.Class, v.Kept, v.WhyUndecided(), want)
 	}
 }
 

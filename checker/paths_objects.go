@@ -56,7 +56,7 @@ func judgeWithoutIgnoredOps(ctx context.Context, c *prepare.Input) (*draft, erro
 	c.History = recorded.Without(whole, lenient)
 	v, err = judgeObjectPaths(ctx, c)
 	if err == nil && v.Levels[Linearizable] == Holds { // the two choices disagree, so the answer is undecided
-		v.Doubt(verdicts.CodeNotDecided, "cannot tell whether the operations of unknown outcome explain all that was repeated")
+		v.concludeUncertain("cannot tell whether the operations of unknown outcome explain all that was repeated")
 	}
 	return v, err
 }

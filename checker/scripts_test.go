@@ -122,7 +122,7 @@ func TestReadPathsAreJudgedAloneAndTogether(t *testing.T) {
 		{"write 1; write 2; 2: read 1 path=b", checker.Options{Promises: lagOnB}, "holds, paths b"},
 		{"write 1; write 2; 2: read 1 path=b", checker.Options{Promises: map[string]checker.Level{"a": checker.None, "b": checker.Linearizable}}, "violated"},
 		{"write 1 path=w; read 1", checker.Options{}, "holds, paths "},
-		{"enqueue 1 path=w; dequeue 1 path=a; dequeue nil path=a; dequeue nil fail path=b", checker.Options{}, "holds, paths a"},
+		{"enqueue 1 path=w; dequeue 1 path=a; dequeue nil path=a; dequeue nil fail path=b", checker.Options{}, "undecided, paths a, doubt promise-untested"},
 		// Each path alone is linearizable, as the write may take effect at any time.
 		{"write 1 info; 1: read 1 path=a; 2: read nil path=b", checker.Options{}, "violated, path a holds, path b holds, path together violated"},
 		{"write 1 info; 1: read 1 path=a; 2: read nil path=b", checker.Options{Promises: lagOnB}, "holds"},

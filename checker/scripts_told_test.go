@@ -88,7 +88,7 @@ func TestTransactionsThatRunOutOfTimeSaySo(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	v, err := checker.Check(ctx, checktest.Scripted(t, "txn [[:append 1 1]]; txn [[:r 1 [1]]]"), checker.Options{})
-	if err != nil || v.Kept != checker.Undecided || v.Doubts[0].Code != verdicts.CodeSearchLimit {
+	if err != nil || v.Kept != checker.Undecided || v.WhyUndecided()[0].Code != verdicts.CodeSearchLimit {
 		t.Errorf("got %+v, %v", v, err)
 	}
 }

@@ -8,11 +8,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// minFailedReadsOfBrokenPath separates two reasons why no read on a path succeeded. With at least
-// this many failed reads, we take the path to be broken. With fewer, the path was hardly tried: in
-// a very short run, all its reads may have been sent during one leader election.
-const minFailedReadsOfBrokenPath = 10
-
 // decideSilentPaths reports the silent read paths, on which clients sent reads but none succeeded.
 // The checks see only successful reads, so such a path has no verdict, and the other paths must not
 // pass on its behalf:
@@ -21,7 +16,7 @@ const minFailedReadsOfBrokenPath = 10
 //	read on get     ok, 1
 //	read on quorum  fail
 //
-// A silent path gets a warning. If it is broken, the promise is undecided, unless the options require
+// A silent path gets a warning. The history does not pass, unless the options require
 // the level None of it and set no limit on staleness. silentReads is the result of ReadsOfSilentPaths.
 func (v *draft) decideSilentPaths(h *histories.History, silentReads []int, o *Options) {
 	for path, failed := range silentReads {
@@ -30,17 +25,11 @@ func (v *draft) decideSilentPaths(h *histories.History, silentReads []int, o *Op
 			continue
 		}
 		text := fmt.Sprintf("path %s was not tested, since no read on it succeeded (%d tried)", name, failed)
-		broken := failed >= minFailedReadsOfBrokenPath
-		if broken {
-			v.SilentPaths = append(v.SilentPaths, name)
-		} else {
-			v.HardlyTriedPaths = append(v.HardlyTriedPaths, name)
-		}
+		v.SilentPaths = append(v.SilentPaths, name)
 		hasRequirement := cmp.Or(o.Promises[name], o.Promise, Linearizable) != None || o.MaxStaleness > 0
-		if broken && hasRequirement {
+		if hasRequirement {
 			v.Facts.UntestedPromises = append(v.Facts.UntestedPromises, name)
 			v.Warn(verdicts.CodePromiseUntested, text)
-			v.withholdPromise(verdicts.Note{Code: verdicts.CodePromiseUntested, Text: text})
 		} else {
 			v.Warn(verdicts.CodePathUntested, text)
 		}

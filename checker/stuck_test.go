@@ -94,7 +94,7 @@ func TestUndecidedVerdictsSayWhy(t *testing.T) {
 			return checker.Check(t.Context(), script.History(t, script.Instant, "1s a write x; 2s a read x; 3s a write y"), checker.Options{Promise: checker.Eventual})
 		},
 	} {
-		if v, err := check(); err != nil || v.Kept != checker.Undecided || !slices.Equal(v.Doubts, []verdicts.Note{{Code: want, Text: v.Reason}}) {
+		if v, err := check(); err != nil || v.Kept != checker.Undecided || !slices.Equal(v.WhyUndecided(), []verdicts.Note{{Code: want, Text: v.Reason}}) {
 			t.Errorf("want %s, got %+v, %v", want, v, err)
 		}
 	}

@@ -73,7 +73,7 @@ func TestPathsThatTimeDoesNotReachAreUndecided(t *testing.T) {
 		t.Error("the error of a path is dropped")
 	}
 	if last := all["p2"]; all["p0"].Kept != Holds || worstOfPaths(c, all, &draft{}).Kept != Violated ||
-		last.Kept != Undecided || last.Operations != 0 || last.Levels[OrderedLag] != Undecided || last.Doubts[0].Code != verdicts.CodeSearchLimit {
+		last.Kept != Undecided || last.Operations != 0 || last.Levels[OrderedLag] != Undecided || last.WhyUndecided()[0].Code != verdicts.CodeSearchLimit {
 		t.Errorf("%+v, %+v and %+v; want one that holds, a violation, and one that was not examined", all["p0"], all["p1"], last)
 	}
 }

@@ -37,7 +37,7 @@ func (v *draft) withoutRealTime(h *histories.History) *draft {
 		withholdClientLevels(w.Levels)
 	}
 	// Keep the anomalies that need no real time. Of the warnings, keep only those from reading the
-	// file and the doubts, which are the reasons for an undecided answer.
+	// file and the doubts.
 	for _, a := range v.Anomalies {
 		if a.Kind.Breaks(Sequential) {
 			w.Anomalies = append(w.Anomalies, a)

@@ -16,10 +16,11 @@ import (
 // CheckWithLog is like Check, but judges the history a second time with the
 // outcomes found in the system's own log, which never changes an outcome that a client knows. The verdict
 // returned is the one without the log; its WithLog holds the other. For both, reads are
-// judged by the writes that were not lost. The log may be nil.
+// judged by the writes that were not lost. The log may be nil. Take the result from the
+// method Answer, since the field Kept considers neither the log nor any doubt.
 func CheckWithLog(ctx context.Context, h *histories.History, log *histories.Log, o Options) (*Verdict, error) {
 	if log == nil {
-		return Check(ctx, h, o)
+		return checkWithoutLog(ctx, h, o)
 	}
 	return checkUsable(ctx, h, log, o)
 }

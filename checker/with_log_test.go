@@ -41,7 +41,7 @@ func TestAStoredJudgementWithTheLogGetsItsDoubts(t *testing.T) {
 		t.Error(err)
 	}
 	v, err := migrate.ParseVerdict([]byte(`{"format":1,"with_log":{"judgement":{"holds":"undecided"}}}`), "verdict.json")
-	if err != nil || len(v.WithLog.Judgement.Doubts) != 1 {
+	if err != nil || len(v.WithLog.Judgement.WhyUndecided()) != 1 {
 		t.Errorf("got %+v, %v", v, err)
 	}
 }

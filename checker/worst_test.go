@@ -45,19 +45,6 @@ func TestTheWorstPathGivesTheReason(t *testing.T) {
 	}
 }
 
-func TestDoubtsFollowTheAnswer(t *testing.T) {
-	limited := func(kept Answer) *draft {
-		return newDraft(verdicts.PathResult{Kept: kept, Doubts: []verdicts.Note{{Code: verdicts.CodeSearchLimit}}})
-	}
-	v := newDraft(verdicts.PathResult{Kept: Undecided})
-	v.setPaths(map[string]*draft{"a": limited(Undecided)})
-	v.WithLog = &verdicts.WithLog{}
-	v.setLogged(limited(Violated))
-	if v.alignDoubts(); len(v.Doubts) != 1 || v.Doubts[0].Code != verdicts.CodeSearchLimit || v.WithLog.Judgement.Doubts != nil {
-		t.Errorf("the doubts are %v, and with the log %v", v.Doubts, v.WithLog.Judgement.Doubts)
-	}
-}
-
 func TestAVerdictNamesWhatItsFindingsLack(t *testing.T) {
 	f := findings.New(verdicts.Linearizable, "")
 	f.Levels[verdicts.Linearizable] = verdicts.Violated

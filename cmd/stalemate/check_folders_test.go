@@ -59,7 +59,7 @@ func TestFolders(t *testing.T) {
 		{"report late --format markdown -o -", exitHolds, "eventual"},
 		{"convert late", exitHolds, "took history.edn"},
 		{"check lost", exitViolated, "lacks the element 1"},
-		{"check silent", exitUndecided, "no change was acknowledged"},
+		{"check silent", exitUndecided, "no write was acknowledged"},
 		{"check echo", exitFailed, "keeps no state"},
 		{"check two", exitViolated, "took a.edn, b.edn from two"},
 		{"report two", exitUsage, "expected one history, found 2"},

@@ -46,7 +46,7 @@ func TestReadingsThatDisagreeOnLagClaimNeither(t *testing.T) {
 
 	out, _ = stalemate(t, text, "check", "-", "--json")
 	var v verdicts.Verdict
-	if err := json.Unmarshal([]byte(out), &v); err != nil || v.Final.Class != verdicts.ClassUndecided || v.Levels[verdicts.OrderedLag] != verdicts.Undecided {
+	if err := json.Unmarshal([]byte(out), &v); err != nil || v.Final.Class != verdicts.ClassUndecided || v.ClassDispute == "" {
 		t.Errorf("%v: %s", err, out)
 	}
 

@@ -77,17 +77,19 @@ func TestOldRunsAreRead(t *testing.T) {
 				t.Error("looking at the run has changed its files")
 			}
 			saveTodaysVerdict(t, run)
-			// A release may have passed a run whose faults missed their aim. That doubt takes back what held, and no more.
-			doubts := readVerdict(t, run).Doubts
-			hasNewDoubt := len(old.Doubts) == 0 && len(doubts) > 0 && verdicts.IsRunDoubt(doubts[0].Code)
-			if hasNewDoubt {
-				old.Doubt(doubts[0].Code, doubts[0].Text)
+			now := readVerdict(t, run)
+			if hasErasedFacts(old) {
+				if now.StaleReads != old.StaleReads || !slices.Equal(now.WeakestBroken, old.WeakestBroken) || !now.IsInDoubt() {
+					t.Errorf("check finds %d stale reads, the broken levels %v and the doubts %v", now.StaleReads, now.WeakestBroken, now.Doubts)
+				}
+				return
 			}
-			if diff := cmp.Diff(essence(old), essence(readVerdict(t, run))); diff != "" {
+			if diff := cmp.Diff(essence(old), essence(now)); diff != "" {
 				t.Errorf("check judges it otherwise (-then +now):\n%s", diff)
 			}
 			nothingIsLost(t, before, run)
-			if hasNewDoubt || lossWasUnproven(old, readVerdict(t, run)) { // diff rightly says that less is known
+			// A release may have passed a run whose faults missed their aim. Then diff rightly says that less is known.
+			if now.IsInDoubt() || lossWasUnproven(old, now) {
 				return
 			}
 			want, wantCode := "the same\n", exitHolds
@@ -100,6 +102,9 @@ func TestOldRunsAreRead(t *testing.T) {
 		})
 	}
 }
+
+// hasErasedFacts reports whether a verdict is from a release in which a doubt made every level undecided that had held.
+func hasErasedFacts(v *verdicts.Verdict) bool { return v.Levels[verdicts.None] == verdicts.Undecided }
 
 // exitCodesOfStoredRun returns the exit codes that check may give a run with a stored verdict. Some releases passed runs
 // that diverged, lost writes or missed their race. No failure may become anything else, and no other run may fail.

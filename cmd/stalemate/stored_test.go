@@ -136,7 +136,7 @@ func opensWhole(t *testing.T, run string) {
 	stored := fileIn(t, run, runs.VerdictFile)
 	fields := jsonFields("", []byte(shown))
 	for field := range jsonFields("", []byte(stored)) {
-		if !fields[field] {
+		if !fields[todaysName(field)] {
 			t.Errorf("report has lost %s", field)
 		}
 	}
@@ -145,6 +145,11 @@ func opensWhole(t *testing.T, run string) {
 			t.Errorf("report has lost the cause %s", cause[1])
 		}
 	}
+}
+
+// todaysName returns the field of verdict.json that has the content of a stored one.
+func todaysName(field string) string {
+	return strings.Replace(field, "hardly_tried_paths", "silent_paths", 1)
 }
 
 // nothingIsLost compares the folder of a run before and after check.
@@ -168,7 +173,7 @@ func nothingIsLost(t *testing.T, before, after string) {
 		fields[field] = true
 	}
 	for field := range jsonFields("", []byte(fileIn(t, before, runs.VerdictFile))) {
-		if !fields[field] {
+		if !fields[todaysName(field)] {
 			t.Errorf("verdict.json has lost %s", field)
 		}
 	}

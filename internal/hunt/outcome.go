@@ -143,7 +143,7 @@ func (o *trialOutcome) setResult(v *verdicts.Verdict, ruling *policy.Ruling, lef
 	case v.Warns(verdicts.CodeDoubtfulAnswers) && !slices.ContainsFunc(o.symptoms, Symptom.Crash):
 		o.symptoms = nil
 		o.result = misread
-		o.why = v.Reason
+		o.why = v.Final.Reason
 	case o.symptoms != nil:
 		o.result = found
 	case o.result == failed:
@@ -156,7 +156,7 @@ func (o *trialOutcome) setResult(v *verdicts.Verdict, ruling *policy.Ruling, lef
 		o.result, o.why = partly, leftOut.String()
 	default:
 		o.result = undecided
-		o.why = v.Reason
+		o.why = v.Final.Reason
 	}
 }
 

@@ -146,9 +146,6 @@ func (j *judge) checkLevelApartFrom(allowed []verdicts.Kind, f *Finding, set *re
 // whyOtherAnomaliesPossible explains why a verdict that shows only allowed anomalies still does not
 // prove the level. It returns "" if nothing speaks against the level.
 func whyOtherAnomaliesPossible(v *verdicts.PathResult, level verdicts.Level, allowed []verdicts.Kind) string {
-	if v.IsInDoubt() {
-		return "the run did not go as it should; see the warnings"
-	}
 	isUnexplained := v.AnomalyCounts[verdicts.KindNotLinearizable] > 0 && !slices.Contains(allowed, verdicts.KindNotLinearizable)
 	if isUnexplained && level.Implies(verdicts.Linearizable) && v.Levels[verdicts.OrderedLag] != verdicts.Holds {
 		return "it is not known whether one order of the writes explains the reads"

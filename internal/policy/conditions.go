@@ -157,5 +157,4 @@ func (f *Finding) checkCondition(byWork bool) {
 	default:
 		f.Answer, f.Why, f.Assumes = f.Verdict.JudgeLeaders(f.About, f.Limit)
 	}
-	f.downgradeIfRunInDoubt()
 }

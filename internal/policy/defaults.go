@@ -26,9 +26,9 @@ func (j *judge) judgeDefaults(v *verdicts.Verdict) {
 		return
 	}
 	for _, f := range slices.Concat(j.checkMetadata(v), j.checkLosses(v), j.checkLastingLags(v)) {
-		j.ruling.settle()
-		changesAnswer := Worse(f.Counts(), j.ruling.Answer)
-		isAllowedInPass := f.Excused != "" && j.ruling.Answer == verdicts.Holds
+		answer := j.ruling.worstAnswer()
+		changesAnswer := Worse(f.Counts(), answer)
+		isAllowedInPass := f.Excused != "" && answer == verdicts.Holds
 		if changesAnswer || isAllowedInPass {
 			j.add(f)
 		}

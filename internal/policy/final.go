@@ -23,7 +23,7 @@ import (
 // reports show this result, and the exit code follows from it.
 func (r *Ruling) Final(v *verdicts.Verdict) verdicts.Final {
 	basis := r.DecidedOn(v)
-	final := verdicts.Final{Answer: r.Answer, ExitCode: r.Answer.ExitCode(), Class: basis.Class, Reason: basis.Reason, Policy: r.Policy, Requirements: r.Requirements()}
+	final := verdicts.Final{Answer: r.Answer, ExitCode: r.Answer.ExitCode(), Class: r.Class(v), Reason: basis.Reason, Policy: r.Policy, Requirements: r.Requirements()}
 	if basis != &v.HistoryResult {
 		final.Reason = byLogPrefix + basis.Reason
 	}
@@ -40,13 +40,10 @@ func (r *Ruling) Final(v *verdicts.Verdict) verdicts.Final {
 	// Third, some requirement was not met.
 	if f := r.Deciding(v); f != nil {
 		final.Requirement = f.Name()
-		final.Class = f.adjustClass(final.Class)
 		final.Reason = r.explainAnswer(f, v)
 	}
-	// The class sums up the history as one word, such as linearizable or divergent. A divergence, a lost write
-	// or differing metadata anywhere in the history decides the class, whatever the policy required.
-	if v.Class == verdicts.ClassDivergent || v.Metadata.Differs() || hasCountedLosses(v) {
-		final.Class = verdicts.ClassDivergent
+	if v.ClassDispute != "" && r.Answer == verdicts.Violated {
+		final.Reason = "reads were stale, but it is not known whether that is lag or divergence. " + v.ClassDispute
 	}
 	final.Assumptions = v.Explain(r.collectAssumptions(v))
 	return final
@@ -56,7 +53,9 @@ func (r *Ruling) Final(v *verdicts.Verdict) verdicts.Final {
 // incident's assumptions if the incident blames a deposed leader.
 func (r *Ruling) collectAssumptions(v *verdicts.Verdict) (all verdicts.Assumptions) {
 	for i := range r.Findings {
-		all |= r.Findings[i].Assumes
+		if f := &r.Findings[i]; f.Answer != verdicts.Holds || !v.IsInDoubt() { // what held in doubt gives no pass
+			all |= f.Assumes
+		}
 	}
 	if incident := r.Incident(v); incident != nil && incident.DeposedLeader {
 		all |= incident.Assumes
@@ -99,9 +98,12 @@ func (r *Ruling) Deciding(v *verdicts.Verdict) (deciding *Finding) {
 		return nil
 	}
 	incident := v.IncidentBy(r.IncidentRank)
-	// Only a violated consistency level has weight. f.Reads is the result for the reads that the level
+	// Only a doubt and a violated level have weight. f.Reads is the result for the reads that the level
 	// was checked on. A divergent path counts 2, so that it outweighs the incident's path.
 	weight := func(f *Finding) (weight int) {
+		if f.About == verdicts.AboutRun { // a doubt is the likely cause of whatever else is undecided
+			return 1
+		}
 		if f.Answer != verdicts.Violated || f.Level == "" {
 			return 0
 		}
@@ -119,26 +121,6 @@ func (r *Ruling) Deciding(v *verdicts.Verdict) (deciding *Finding) {
 		}
 	}
 	return deciding
-}
-
-// adjustClass returns the class to report if f is the deciding finding. class is the class of the
-// whole history's verdict.
-func (f *Finding) adjustClass(class verdicts.Class) verdicts.Class {
-	switch {
-	case f.About == verdicts.AboutLog: // the system's own log contradicts the clients
-		return verdicts.ClassDivergent
-	case f.About == verdicts.AboutRun || f.About == verdicts.AboutReads: // the run went wrong, or no read on a path succeeded
-		return verdicts.ClassUndecided
-	case f.Level == "": // f is not about a consistency level
-		return class
-	}
-	// The policy may have had several paths checked together, which can show more than the whole
-	// history's verdict. So f.Reads may have a worse class. Use that class in the two cases in which
-	// it cannot be an improvement: the history has the best class, or f.Reads has the worst.
-	if class == verdicts.ClassLinearizable || f.Reads.Class == verdicts.ClassDivergent {
-		return f.Reads.Class
-	}
-	return class
 }
 
 // explainAnswer returns the reason to report if f is the deciding finding. That is usually the

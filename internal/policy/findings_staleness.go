@@ -41,7 +41,7 @@ func (j *judge) recheckLimit(f Finding, req requirement, set *readSet) Finding {
 		return f
 	}
 	v, err := j.RecheckStaleness(set.paths, req.limit, allowed)
-	if err != nil || v.IsInDoubt() {
+	if err != nil {
 		return f // the finding stays undecided, with its original reason
 	}
 	rechecked := WholeOf(v)
@@ -83,10 +83,11 @@ func isOwnLimitUndecided(basis Basis) bool {
 		return true
 	}
 	// A result may be undecided although its level holds. It must not become a pass, so the limit is taken to be the cause,
-	// unless an untested path explains it. Such a path has a finding of its own.
+	// unless an untested path or a doubt explains it, as in a result of checker.Check. These have findings of their own.
 	isUndecidedBeyondLevel := reads.Kept == verdicts.Undecided && reads.Levels[reads.Promise] == verdicts.Holds
-	hasUntestedPath := basis.Verdict != nil && len(basis.Verdict.Facts.UntestedPromises) > 0
-	return isUndecidedBeyondLevel && !hasUntestedPath
+	v := basis.Verdict
+	isExplained := v != nil && (len(v.Facts.UntestedPromises) > 0 || v.IsInDoubt())
+	return isUndecidedBeyondLevel && !isExplained
 }
 
 // tooStaleText returns the reason for a limit on staleness that count reads have exceeded.

@@ -57,7 +57,8 @@ func Measure(r verdicts.Requirement, v *verdicts.Verdict) verdicts.Answer {
 	if basis.Reads == nil || !isLimitOrCondition || isLimitUnknown {
 		return ""
 	}
-	return req.check("", basis).Answer
+	measured := Ruling{Findings: []Finding{req.check("", basis)}}
+	return measured.Decide(v).Answer
 }
 
 // check checks a limit or a condition. path is the read path that the basis is about, or "" for the
@@ -102,14 +103,4 @@ func (f *Finding) setAnswer(answer verdicts.Answer, why string) {
 	f.Answer = answer
 	f.Why = why
 	f.Assumes = 0
-}
-
-// downgradeIfRunInDoubt makes a finding undecided if something went wrong with the run itself. An
-// answer of Holds rests on not having seen a violation, and such a run may have missed one. A
-// violation of fail-on untested is downgraded too, since the run's own failure may be why nothing
-// was tested. Other violations are proven, and stay.
-func (f *Finding) downgradeIfRunInDoubt() {
-	if f.Verdict.CompletedByLog().IsInDoubt() && (f.Answer == verdicts.Holds || f.About == verdicts.AboutUntested) {
-		f.setAnswer(verdicts.Undecided, "the run did not go as it should; see the warnings")
-	}
 }

@@ -41,7 +41,7 @@ func NameToAllow(c forensics.Concern) verdicts.Kind { return concernRules[c].all
 // excuses a kind of finding, and the level none excuses all. Logs contain no reads, so other levels and limits on
 // staleness do not apply. A check that had nothing to compare gives no finding. A condition that logs cannot prove,
 // such as stale-leader, is undecided unless they break it.
-func (p *Policy) JudgeLogs(r *forensics.Report, request Request) *Ruling {
+func (p *Policy) JudgeLogs(r *forensics.Report, doubts []verdicts.Note, request Request) *Ruling {
 	request.System = Logs
 	j := newJudge(p, request)
 	j.addPolicyOnLogs(r)
@@ -58,8 +58,7 @@ func (p *Policy) JudgeLogs(r *forensics.Report, request Request) *Ruling {
 			j.add(beyondLogs(a))
 		}
 	}
-	j.ruling.settle()
-	return j.ruling
+	return j.ruling.withDoubts(OneOrder, Basis{}, doubts)
 }
 
 // addPolicyOnLogs adds the result for each entry of the policy.

@@ -49,7 +49,7 @@ func TestJudgeLogs(t *testing.T) {
 			if len(test.compared) == 0 {
 				r.Verdict, r.Because = forensics.Undecided, "nothing could be compared"
 			}
-			got := p.JudgeLogs(r, Request{Now: time.Date(2026, 12, 2, 0, 0, 0, 0, time.UTC)})
+			got := p.JudgeLogs(r, nil, Request{Now: time.Date(2026, 12, 2, 0, 0, 0, 0, time.UTC)})
 			if got.Answer != test.answer || len(got.Findings) != test.findings {
 				t.Errorf("%s with %d findings, want %s with %d: %+v", got.Answer, len(got.Findings), test.answer, test.findings, got.Findings)
 			}

@@ -182,8 +182,7 @@ func (p *Policy) Rule(v *verdicts.Verdict, r Request) *Ruling {
 	}
 	j.accountForUnapplied(v)
 	j.judgeDefaults(v)
-	j.ruling.settle()
-	return j.ruling
+	return j.ruling.Decide(v)
 }
 
 func newJudge(p *Policy, r Request) *judge {
@@ -200,16 +199,6 @@ func (j *judge) add(findings ...Finding) { j.ruling.Findings = append(j.ruling.F
 // note adds a note, unless the ruling has it.
 func (j *judge) note(text string) {
 	j.ruling.Notes = xslices.AppendNew(j.ruling.Notes, text)
-}
-
-// settle derives the answer from the findings: the worst that counts.
-func (r *Ruling) settle() {
-	r.Answer = verdicts.Holds
-	for i := range r.Findings {
-		if f := &r.Findings[i]; Worse(f.Counts(), r.Answer) {
-			r.Answer = f.Counts()
-		}
-	}
 }
 
 // OutageLimit returns the limit on outages with the worst answer, or nil.
@@ -230,7 +219,7 @@ func (r *Ruling) WithoutAdded() *Ruling {
 	}
 	rest := *r
 	rest.Findings = slices.DeleteFunc(slices.Clone(r.Findings), isAdded)
-	rest.settle()
+	rest.Answer = rest.worstAnswer()
 	return &rest
 }
 

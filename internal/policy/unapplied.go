@@ -32,7 +32,7 @@ func (j *judge) accountForUnapplied(v *verdicts.Verdict) {
 	readPaths := slices.Compact(slices.Sorted(slices.Values(slices.Concat(paths(&v.HistoryResult), pathsIn(j.judged)))))
 	readPaths = slices.DeleteFunc(readPaths, func(path string) bool { return path == verdicts.Together })
 	applied := j.appliedRequirements(readPaths)
-	unanswered := slices.Concat(v.SilentPaths, v.HardlyTriedPaths) // the paths on which no read succeeded
+	unanswered := v.SilentPaths // the paths on which no read succeeded
 	for _, path := range unanswered {
 		j.accountForUnansweredPath(v, path)
 	}
@@ -85,12 +85,8 @@ func (j *judge) addUndecidedEntry(req requirement, v *verdicts.Verdict, why stri
 	j.note(req.source + ": " + why)
 }
 
-// accountForUnansweredPath handles a path on which reads were tried, but none succeeded.
-//
-// If ten or more reads were tried, the path is called silent. The answer is then undecided if the
-// policy or the system's promise requires anything of the path. Fewer reads may all have failed by
-// bad luck, for example during one election. They make the answer undecided only if the policy names
-// the path explicitly.
+// accountForUnansweredPath handles a path on which reads were tried, but none succeeded. The answer is then undecided
+// if the policy or the system's promise requires anything of the path.
 func (j *judge) accountForUnansweredPath(v *verdicts.Verdict, path string) {
 	// Find a requirement that needed these reads: the policy's if it has one, and otherwise the
 	// level that the system itself promises. The level None needs no reads.
@@ -106,17 +102,9 @@ func (j *judge) accountForUnansweredPath(v *verdicts.Verdict, path string) {
 	if path == known.BySystem[j.System].PathNeedingNewLeader && path != "" && v.Tested != nil && !slices.ContainsFunc(v.Tested.LeaderChanges, isOfKey) {
 		why = "no partition's leader was moved, and path " + path + " answers only after that; run for longer, or add --faults isolate-key-leader"
 	}
-	isSilent := slices.Contains(v.SilentPaths, path)
-	isNamedInPolicy := req.system != "" && req.path == path
 	isPromised := slices.Contains(v.Facts.UntestedPromises, path) && (!hasRequirement(own, verdicts.AboutLevel) || j.Flags.MaxStaleness > 0)
-	isRequired := req.about != "" || isPromised
-	switch {
-	case isNamedInPolicy || (isSilent && isRequired):
+	if req.about != "" || isPromised {
 		j.add(Finding{Path: path, Asked: asked, About: verdicts.AboutReads, From: req.source, Answer: verdicts.Undecided, Why: why, Basis: WholeOf(v)})
-	case !isSilent:
-		j.ruling.Unapplied = append(j.ruling.Unapplied, verdicts.Requirement{
-			Path: path, Asked: asked, About: verdicts.AboutReads, From: req.source, Status: verdicts.StatusNotChecked, Why: "too few reads were tried",
-		})
 	}
 }
 

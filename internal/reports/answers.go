@@ -50,6 +50,8 @@ type PathAnswer struct {
 	Required verdicts.Level
 	// Answer includes the limits on staleness. It is Holds if the policy excuses a violation.
 	Answer verdicts.Answer
+	// Class leaves out the anomalies that are allowed by name.
+	Class verdicts.Class
 }
 
 // Paths returns the answer for each read path, and for the paths that were judged together, by name.
@@ -65,10 +67,10 @@ func (j *Judged) Paths() (all []PathAnswer) {
 		n := slices.IndexFunc(all, func(p PathAnswer) bool { return p.Name == f.Path })
 		switch {
 		case f.Level != "" && n < 0:
-			all = append(all, PathAnswer{PathVerdict{f.Path, f.Reads}, f.Level, answer})
+			all = append(all, PathAnswer{PathVerdict{f.Path, f.Reads}, f.Level, answer, j.Ruling.ClassOf(f)})
 		case n < 0 || !policy.Worse(answer, all[n].Answer):
 		case f.Level != "":
-			all[n] = PathAnswer{PathVerdict{f.Path, f.Reads}, f.Level, answer}
+			all[n] = PathAnswer{PathVerdict{f.Path, f.Reads}, f.Level, answer, j.Ruling.ClassOf(f)}
 		case f.About.IsStaleness():
 			all[n].Answer = answer
 			all[n].Verdict = f.Reads
@@ -82,13 +84,15 @@ func (j *Judged) Paths() (all []PathAnswer) {
 }
 
 // promisedBy returns the answer to a path's own promise.
-func promisedBy(p PathVerdict) PathAnswer { return PathAnswer{p, p.Verdict.Promise, p.Verdict.Kept} }
+func promisedBy(p PathVerdict) PathAnswer {
+	return PathAnswer{p, p.Verdict.Promise, p.Verdict.Kept, p.Verdict.Class}
+}
 
 // breaksLevel reports whether the required level is violated, even if that is excused.
 func (p PathAnswer) breaksLevel() bool { return p.Verdict.Levels[p.Required] == verdicts.Violated }
 
 // ClassWord returns the class of the path in words.
-func (p PathAnswer) ClassWord() string { return classWord(p.Verdict.Class, p.Answer, p.Verdict) }
+func (p PathAnswer) ClassWord() string { return classWord(p.Class, p.Answer, p.Verdict) }
 
 // hasPaths reports whether the reads were judged by path.
 func (j *Judged) hasPaths() bool { return j.Paths()[0].Name != "" }
@@ -148,14 +152,17 @@ func (j *Judged) decidingAdded() *policy.Finding {
 
 // firstDoubt returns the doubt that is the reason for an undecided answer, or nil.
 func (j *Judged) firstDoubt() *verdicts.Note {
-	v := &j.Verdict.PathResult
-	if f := j.Ruling.Deciding(j.Verdict); f != nil && f.Reads != nil && v.Kept != verdicts.Undecided {
-		v = f.Reads
-	}
-	if j.answer() != verdicts.Undecided || len(v.Doubts) == 0 {
+	if j.answer() != verdicts.Undecided {
 		return nil
 	}
-	return &v.Doubts[0]
+	reasons := j.Verdict.WhyUndecided()
+	if f := j.Ruling.Deciding(j.Verdict); len(reasons) == 0 && f != nil && f.Reads != nil {
+		reasons = f.Reads.WhyUndecided()
+	}
+	if len(reasons) == 0 {
+		return nil
+	}
+	return &reasons[0]
 }
 
 // hasTogether reports whether the reads of all paths have an answer of their own.

@@ -12,7 +12,7 @@ const Crashed = "CRASHED"
 
 // Crashes returns the servers of a run that ended by themselves.
 func Crashes(v *verdicts.Verdict) []verdicts.Crash {
-	if v == nil || v.Tested == nil {
+	if v == nil || v.Tested == nil || v.Warns(verdicts.CodeTmpfsEmptied) { // a node need not survive the loss of its data
 		return nil
 	}
 	return v.Tested.Crashes

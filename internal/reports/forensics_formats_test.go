@@ -32,7 +32,7 @@ func hostileLogs() *JudgedLogs {
 		}
 	}
 	p := &policy.Policy{Name: evil, Allow: []policy.Allowance{{Kind: "fork", System: policy.Logs, Path: policy.Every, Reason: evil, Expires: time.Now().AddDate(1, 0, 0)}}}
-	return &JudgedLogs{Report: r, Ruling: p.JudgeLogs(r, policy.Request{Now: time.Now()}), Again: "stalemate check " + evil}
+	return &JudgedLogs{Report: r, Ruling: p.JudgeLogs(r, nil, policy.Request{Now: time.Now()}), Again: "stalemate check " + evil}
 }
 
 func TestJUnitOfHostileLogs(t *testing.T) {

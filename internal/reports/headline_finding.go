@@ -44,10 +44,7 @@ func hasOwnClause(f *finding.Finding) bool {
 // requirementClause says why a requirement was not met.
 func (j *Judged) requirementClause(r *policy.Finding) string {
 	v := j.Verdict
-	ofRun := slices.IndexFunc(v.Doubts, func(n verdicts.Note) bool { return n.Code != verdicts.CodeNotDecided })
 	switch {
-	case v.Election != nil && r.Answer == verdicts.Undecided && ofRun >= 0:
-		return v.Doubts[ofRun].Text
 	case r.Outage != nil:
 		return j.outageLimitReason()
 	case r.Answer == verdicts.Violated && r.About.IsStaleness():

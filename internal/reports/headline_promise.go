@@ -14,7 +14,7 @@ import (
 // and do not replace them, so a history can keep the user's limit of 2 s and still fail for not being linearizable.
 // It names a flag only if this very history would pass with it.
 func (j *Judged) lowerPromiseAdvice() string {
-	if len(j.Verdict.Doubts) > 0 || !j.onlyLags() || j.breaksDefault() {
+	if j.Verdict.IsInDoubt() || !j.onlyLags() || j.breaksDefault() {
 		return ""
 	}
 	var held, broken []string

@@ -74,7 +74,7 @@ func Policy(w io.Writer, r *policy.Ruling, o TextOptions) error {
 		}
 		found := ""
 		if i < len(r.Findings) && r.Findings[i].Level != "" {
-			found = VerdictWord(r.Findings[i].Reads)
+			found = foundInReads(r, &r.Findings[i])
 		}
 		switch {
 		case i < len(r.Findings) && r.Findings[i].Excused != "":
@@ -96,6 +96,15 @@ func Policy(w io.Writer, r *policy.Ruling, o TextOptions) error {
 	p.table(t)
 	p.wrap("  ", 4, slices.Concat(unique(reasons), RulingNotes(r))...)
 	return p.flush(w)
+}
+
+// foundInReads returns the class of the reads that a level was checked on, or the allowed anomalies in place of "divergent".
+func foundInReads(r *policy.Ruling, f *policy.Finding) string {
+	class := r.ClassOf(f)
+	if class != f.Reads.Class && len(f.Kinds) > 0 {
+		return policy.Names(f.Kinds, ", ")
+	}
+	return classWord(class, f.Reads.Kept, f.Reads)
 }
 
 // policyHead writes the name of a policy, if there is one, and in one word whether all requirements were met.

@@ -23,7 +23,7 @@ func (j *Judged) verdictText() string {
 	if len(names) > maxNamedRequirements+1 {
 		names = append(names[:maxNamedRequirements], fmt.Sprint("and ", len(names)-maxNamedRequirements, " more"))
 	}
-	parts := []string{j.classInWords() + j.divergentPaths(), prefixed("required and "+strings.ToLower(answerWord(j.answer()))+": ", strings.Join(names, "; "))}
+	parts := []string{j.classInWords() + j.divergentPaths() + j.apartFromAllowed(), prefixed("required and "+strings.ToLower(answerWord(j.answer()))+": ", strings.Join(names, "; "))}
 	switch {
 	case j.Excused():
 		parts = append(parts, "it passes only because these anomalies are allowed")
@@ -50,11 +50,19 @@ func (j *Judged) requirementsWithAnswer() (names []string) {
 	return xslices.ConvertAll(inOrder, func(r requirement) string { return r.asked + j.onPaths(paths[r]) + inBrackets(r.source) })
 }
 
+// apartFromAllowed follows the class if that leaves out a divergence which is allowed by name.
+func (j *Judged) apartFromAllowed() string {
+	if j.Verdict.Class == verdicts.ClassDivergent && j.Final().Class == verdicts.ClassOrderedLag {
+		return ", apart from what is allowed"
+	}
+	return ""
+}
+
 // divergentPaths says where a history that passes is divergent, since the requirements of other paths forbid that.
 func (j *Judged) divergentPaths() string {
 	var names []string
 	for _, p := range j.Paths() {
-		if j.PassesDivergent() && p.Verdict.Class == verdicts.ClassDivergent {
+		if j.PassesDivergent() && p.Class == verdicts.ClassDivergent {
 			names = append(names, p.Name)
 		}
 	}

@@ -38,7 +38,7 @@ const (
 	// CodeNoFinalAnswer means that no final read succeeded for some node or key, such as a node that seems to have
 	// stopped catching up.
 	CodeNoFinalAnswer Code = "no-final-answer"
-	// CodePromiseUntested means that a path has a requirement, and that all of its ten or more reads failed.
+	// CodePromiseUntested means that a path has a requirement, and that all of its reads failed.
 	CodePromiseUntested Code = "promise-untested"
 	// CodeMaybeLost means that the reads look like a lost write, although lag could explain them.
 	CodeMaybeLost Code = "maybe-lost"
@@ -129,8 +129,8 @@ const (
 	// CodeUnknownNodes means that faults or leaders name only nodes that no operation names. A pass stands, because the
 	// levels do not depend on who led, and conditions about leaders are then undecided.
 	CodeUnknownNodes Code = "unknown-nodes"
-	// CodePathUntested means that no read succeeded on a path. A pass stands, because nothing is required of the path, or
-	// it had fewer than ten reads, which may all have failed during one election. The headline names the path.
+	// CodePathUntested means that no read succeeded on a path. A pass stands, because nothing is required of the path.
+	// The headline names the path.
 	CodePathUntested Code = "path-untested"
 	// CodeBriefElection means that an election is so short that the unit of its times is probably wrong. A pass stands,
 	// because two leaders overlap or not in any unit, and a limit on an overlap is then undecided.

@@ -17,10 +17,8 @@ type HistoryResult struct {
 	// Paths has the result of each read path by its name, if the history has several. It may also have one under
 	// "together" for the reads of all paths as one history.
 	Paths map[string]*PathResult `json:"paths,omitempty"`
-	// SilentPaths names the paths on which none of ten or more reads succeeded. They have no verdict.
+	// SilentPaths names the paths on which reads were tried, and none succeeded. They have no verdict.
 	SilentPaths []string `json:"silent_paths,omitempty"`
-	// HardlyTriedPaths names the paths that had fewer than ten reads, none of which succeeded.
-	HardlyTriedPaths []string `json:"hardly_tried_paths,omitempty"`
 	// Within says, for each node that answered over several read paths, how far one path was behind another.
 	Within []Within `json:"within,omitempty"`
 
@@ -75,6 +73,8 @@ type HistoryResult struct {
 	LossDecision *LossDecision `json:"loss_decision,omitempty"`
 	// Facts has further findings from which the conditions of a policy are decided.
 	Facts Facts `json:"facts,omitzero"`
+	// Doubts has the reasons why the history shows less than it seems to. It then passes under no policy.
+	Doubts []Note `json:"withheld_by,omitempty"`
 	// WithLog is what the system's own log adds, if that log is available.
 	WithLog *WithLog `json:"with_log,omitempty"`
 

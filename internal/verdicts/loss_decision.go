@@ -91,9 +91,9 @@ func (v *HistoryResult) DecideLoss(e LossEvidence) LossDecision {
 	agreesWithRecord := v.Lost != nil && e.Sign == ""
 	switch {
 	case agreesWithRecord && v.WithLog == nil:
-		return v.decideNoLoss("the system's store has the writes, whatever its caches show")
+		return noLoss("the system's store has the writes, whatever its caches show")
 	case agreesWithRecord && !e.IsLogInconclusive:
-		return v.decideNoLoss("the system's own log has every acknowledged write")
+		return noLoss("the system's own log has every acknowledged write")
 	case e.IsSuspected:
 		return SuspectedLoss(e.Remedy)
 	case e.Sign != "":
@@ -101,7 +101,7 @@ func (v *HistoryResult) DecideLoss(e LossEvidence) LossDecision {
 	case e.Unread != "":
 		return LossDecision{Status: LossUnknown, Reason: e.Unread, Remedy: "to tell, read every key after the failover"}
 	}
-	return v.decideLossWithoutSigns(e)
+	return decideLossWithoutSigns(e)
 }
 
 // describeProvenLoss says how many writes are proven to be lost. It returns "" if none is.
@@ -119,18 +119,18 @@ func (v *HistoryResult) describeProvenLoss() string {
 
 // decideLossWithoutSigns decides for a history in which nothing points to a loss. That alone is not enough: a level or
 // the final reads must also rule out a loss that no read has shown.
-func (v *HistoryResult) decideLossWithoutSigns(e LossEvidence) LossDecision {
+func decideLossWithoutSigns(e LossEvidence) LossDecision {
 	// If the writes have one order, none has silently replaced another.
 	writesHaveOneOrder := e.Levels[OrderedLag] == Holds || (e.HasLinearizablePath && !e.IsOpen)
 	switch {
 	case e.Levels[AtLeastOnce] == Holds:
-		return v.decideNoLoss("every acknowledged message was delivered")
+		return noLoss("every acknowledged message was delivered")
 	case e.Levels[AtLeastOnce] != "": // a history of messages, for which only this level counts
 		return LossDecision{Status: LossUnknown, Reason: "not every acknowledged message is shown to have been delivered"}
 	case writesHaveOneOrder:
-		return v.decideNoLoss("no read shows a loss")
+		return noLoss("no read shows a loss")
 	case e.EndsWithAllWrites:
-		return v.decideNoLoss("the final reads include every acknowledged write")
+		return noLoss("the final reads include every acknowledged write")
 	}
 	return unknownLoss(e)
 }
@@ -153,13 +153,4 @@ func SuspectedLoss(remedy string) LossDecision {
 	return LossDecision{Status: LossSuspected, Reason: "acknowledged writes appear to be lost, which the history does not prove", Remedy: remedy}
 }
 
-// lossInDoubt replaces LossNone if the result has a doubt, such as a run that did not finish.
-var lossInDoubt = LossDecision{Status: LossUnknown, Reason: "the run did not go as it should; see the warnings"}
-
-// decideNoLoss returns the decision that nothing was lost, unless v has a doubt.
-func (v *HistoryResult) decideNoLoss(reason string) LossDecision {
-	if v.CompletedByLog().IsInDoubt() {
-		return lossInDoubt
-	}
-	return LossDecision{Status: LossNone, Reason: reason}
-}
+func noLoss(reason string) LossDecision { return LossDecision{Status: LossNone, Reason: reason} }

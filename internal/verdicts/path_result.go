@@ -29,7 +29,7 @@ type PathResult struct {
 	ReasonBesidesLoss string `json:"reason_besides_loss,omitempty"`
 	Promise           Level  `json:"promise"` // The level that the history was required to keep.
 	// Kept says whether the promise held for what the clients saw. For a whole history, it never says Holds in JSON unless
-	// the final answer does too. In Go, HistoryResult.Answer also considers the system's own log.
+	// the final answer does too. In Go, HistoryResult.Answer also considers the system's own log and all doubts.
 	Kept          Answer           `json:"holds"`
 	Levels        map[Level]Answer `json:"levels"`         // The answer for every level that was checked.
 	StrongestHeld []Level          `json:"strongest_held"` // The strongest levels that hold.
@@ -62,8 +62,8 @@ type PathResult struct {
 	MayHide bool `json:"may_hide,omitempty"`
 	// Notes has the warnings, each with its code.
 	Notes []Note `json:"notes,omitempty"`
-	// Doubts says why the promise is undecided although no violation was found.
-	Doubts []Note `json:"doubts,omitempty"`
+	// UndecidedCode is the code for Reason, if the checks left the promise undecided for a particular reason.
+	UndecidedCode Code `json:"undecided_code,omitempty"`
 	// Advice says what to do about the broken promises of a known system, the most serious first.
 	// In Go, the checks add none.
 	Advice []string `json:"advice,omitempty"`

@@ -9,7 +9,7 @@ import (
 // these types and their comments. The form differs from the types in memory in these ways:
 //
 //   - Every result says which format it has.
-//   - Every result has the texts of its warnings once more, without their codes.
+//   - Every result has the texts of its warnings once more, without their codes, and says why it is undecided.
 //   - A history may keep its promise, and still not pass, for example because it breaks a limit of the policy. A script
 //     that reads the field "holds" must not take that for a pass, so the field then has the final answer.
 //
@@ -18,12 +18,12 @@ import (
 
 // Format is the version of the format of verdict.json. Raise it whenever the shape of that JSON changes, and add a step
 // to package migrate.
-const Format = 2
+const Format = 3
 
 // StoredVerdict is the result of checking a history. Most scripts need only the answer in Final. The same history and
 // options give the same bytes, unless a search ran out of time.
 type StoredVerdict struct {
-	// Format is 2. It increases whenever the shape of the JSON changes. In Go, it is declared again here so that it comes first.
+	// Format is 3. It increases whenever the shape of the JSON changes. In Go, it is declared again here so that it comes first.
 	Format int `json:"format"`
 	// Final is the answer that counts. It also considers the policy, the system's own log and all limits. In a run's
 	// folder, it is the answer that the run gave.
@@ -40,6 +40,8 @@ type StoredHistory struct {
 	// PromiseKept is set if the promise held, and "holds" has the final answer instead, because that is no pass.
 	PromiseKept bool     `json:"promise_kept,omitempty"`
 	Warnings    []string `json:"warnings"` // What to know before you use the numbers.
+	// Undecided says why the promise is undecided although no violation was found.
+	Undecided []Note `json:"doubts,omitempty"`
 	// Facts has further findings from which the conditions of a policy are decided. Only the outermost result has it.
 	Facts *Facts `json:"facts,omitempty"`
 	// WithLog is what the system's own log adds, if that log is available.
@@ -54,6 +56,8 @@ type StoredPath struct {
 	Format int `json:"format"` // The format of the verdict.
 	PathResult
 	Warnings []string `json:"warnings"` // What to know before you use the numbers.
+	// Undecided says why the promise is undecided although no violation was found.
+	Undecided []Note `json:"doubts,omitempty"`
 }
 
 // StoredLog is the result of checking the history a second time, with the outcomes from the system's own log. The log may
@@ -98,7 +102,7 @@ func (v *Verdict) UnmarshalJSON(text []byte) error {
 
 // storeHistory returns the stored form of a result whose verdict has the answer final.
 func storeHistory(result HistoryResult, final Answer) StoredHistory {
-	stored := StoredHistory{Format: Format, HistoryResult: result, Warnings: result.Warnings()}
+	stored := StoredHistory{Format: Format, HistoryResult: result, Warnings: result.Warnings(), Undecided: result.WhyUndecided()}
 	stored.Kept, stored.PromiseKept = storeAnswer(result.Kept, final)
 	if withLog := result.WithLog; withLog != nil {
 		stored.WithLog = &StoredLog{WithLog: *withLog}
@@ -109,7 +113,7 @@ func storeHistory(result HistoryResult, final Answer) StoredHistory {
 	}
 	stored.Paths = make(map[string]StoredPath, len(result.Paths))
 	for name, path := range result.Paths {
-		stored.Paths[name] = StoredPath{Format: Format, PathResult: *path, Warnings: path.Warnings()}
+		stored.Paths[name] = StoredPath{Format: Format, PathResult: *path, Warnings: path.Warnings(), Undecided: path.WhyUndecided()}
 	}
 	return stored
 }

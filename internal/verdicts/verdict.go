@@ -25,6 +25,9 @@ type Additions struct {
 	Metadata *kafkameta.Settled `json:"metadata,omitempty"`
 	// Unfinished is set in the verdict of a run that was interrupted or killed.
 	Unfinished *Unfinished `json:"unfinished,omitempty"`
+	// ClassDispute is set if the file can be interpreted in two ways with the same answer, of which one shows lag and the
+	// other a divergence. It says what the class depends on. The facts are those of the first.
+	ClassDispute string `json:"class_dispute,omitempty"`
 	// Input says what was detected about the files of the history.
 	Input []string `json:"input,omitempty"`
 	// RoutineInput repeats the entries of Input that only say how the files were understood. Brief reports leave them out.

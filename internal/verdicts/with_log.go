@@ -38,9 +38,21 @@ func (v *HistoryResult) CompletedByLog() *HistoryResult {
 	return v
 }
 
-// Answer reports whether the promise held. A violation counts whether it was found with or without the system's own log.
-// A promise that is undecided without the log may be decided with it.
+// Answer reports whether the promise held, and whether that can be trusted. It does not hold in a history with a doubt,
+// or with a promise for a path on which no read succeeded.
 func (v *HistoryResult) Answer() Answer {
+	switch {
+	case v.DoubtsViolations():
+		return Undecided
+	case v.IsInDoubt(), len(v.Facts.UntestedPromises) > 0:
+		return Worse(v.keptWithLog(), Undecided)
+	}
+	return v.keptWithLog()
+}
+
+// keptWithLog reports whether the promise held. A violation counts whether it was found with or without the system's own
+// log. A promise that is undecided without the log may be decided with it.
+func (v *HistoryResult) keptWithLog() Answer {
 	switch {
 	case v.WithLog == nil || v.Kept == Violated:
 		return v.Kept

@@ -44,7 +44,7 @@ func (c levelComparison) compare(seed int, h *histories.History, m checker.Model
 		}
 		c.counts[fmt.Sprint(promise, " ", v.Kept)]++
 		isWrong := v.Kept != checker.Undecided && want[promise] != (v.Kept == checker.Holds)
-		if isWrong || (v.Kept == checker.Undecided && !mayBeUndecided && !(want[promise] && v.Doubts[0].Code == verdicts.CodeNoClients)) || v.Warns(verdicts.CodeInternalError) || strings.Contains(v.Reason, "internal error") {
+		if isWrong || (v.Kept == checker.Undecided && !mayBeUndecided && !(want[promise] && v.WhyUndecided()[0].Code == verdicts.CodeNoClients)) || v.Warns(verdicts.CodeInternalError) || strings.Contains(v.Reason, "internal error") {
 			fail("%s is %s (%s), and trying every order says %v", promise, v.Kept, v.Reason, want[promise])
 			return
 		}

@@ -50,7 +50,7 @@ func factsOf(v *checker.Verdict) []string {
 	for _, n := range v.Notes {
 		facts = append(facts, "warning "+string(n.Code))
 	}
-	for _, n := range v.Doubts {
+	for _, n := range v.WhyUndecided() {
 		facts = append(facts, "doubt "+string(n.Code))
 	}
 	for _, e := range v.Episodes {

@@ -243,7 +243,7 @@ func TestCorpusRegistersAgreeWithAWDIT(t *testing.T) {
 			t.Errorf("%s: read-atomic is %s", row.path, got)
 		}
 		atomic := readAWDIT(string(text)).judgedBy(t, checker.StrongSessionReadAtomic)
-		hasNoClients := atomic.Kept == checker.Undecided && atomic.Doubts[0].Code == verdicts.CodeNoClients
+		hasNoClients := atomic.Kept == checker.Undecided && atomic.WhyUndecided()[0].Code == verdicts.CodeNoClients
 		if (atomic.Kept == checker.Holds || hasNoClients) != (level == "causal" || level == "read-atomic") {
 			t.Errorf("%s: strong-session-read-atomic is %s", row.path, atomic.Kept)
 		}

@@ -185,7 +185,7 @@ func (s *simulatedComparison) simulateAll(ctx context.Context, policyCheck *comp
 // it keeps the first in alphabetical order, which does not depend on the order of the runs.
 func (s *simulatedComparison) noteDoubts(t troubleRun, v *verdicts.Verdict) {
 	for _, path := range v.Paths {
-		for _, doubt := range path.Doubts {
+		for _, doubt := range slices.Concat(v.Doubts, path.WhyUndecided()) {
 			note := fmt.Sprintf("Some runs are undecided: %s. For example: %s", doubt.Text, t.command(s.table.program))
 			s.doubts[doubt.Code] = min(note, cmp.Or(s.doubts[doubt.Code], note))
 		}

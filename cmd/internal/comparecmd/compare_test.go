@@ -159,7 +159,7 @@ func TestAComparisonNeedsOneSeedThatTriggersTheRace(t *testing.T) {
 	t.Parallel()
 	resultOf := func(answer verdicts.Answer, doubts ...verdicts.Note) judge.Result {
 		ruling := &policy.Ruling{Answer: answer, Findings: []policy.Finding{{Asked: "ordered-lag", Answer: answer}}}
-		return judge.Result{Verdict: verdicttest.OfReads(verdicts.PathResult{Doubts: doubts}), Ruling: ruling}
+		return judge.Result{Verdict: verdicttest.OfHistory(verdicts.HistoryResult{Doubts: doubts}), Ruling: ruling}
 	}
 	triggered := resultOf(verdicts.Holds)
 	missed := resultOf(verdicts.Undecided, verdicts.Note{Code: verdicts.CodeMomentMissed})

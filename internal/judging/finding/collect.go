@@ -21,6 +21,9 @@ import (
 
 // collect returns a finding for each episode and each anomaly of a verdict, the worst first.
 func collect(v *verdicts.Verdict, r *policy.Ruling) []Finding {
+	if v.DoubtsViolations() { // the system is not to blame
+		return nil
+	}
 	byPath := resultsByPath(v, r)
 	episodes := ofEpisodes(v, r, byPath)
 

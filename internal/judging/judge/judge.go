@@ -10,8 +10,8 @@
 //   - Add the subject's doubts to the verdict. A doubt is a reason not to trust a pass, such as a
 //     file that could not be read.
 //   - Compare the verdict with the requirements, which gives a policy.Ruling. The requirements
-//     come from flags, from a policy file, or from the system's own promises.
-//   - Turn a pass into undecided if there is any doubt.
+//     come from flags, from a policy file, or from the system's own promises. Ruling.Decide gives
+//     the answer, which is no pass if there is any doubt.
 //
 // A run stores the requirements with which it was made. All but Rule apply them, together with
 // those in the options. See question.go.
@@ -144,9 +144,6 @@ func (r *Result) addSubjectNotes() {
 	r.Subject.addDoubtsTo(r.Verdict)
 }
 
-// noDoubtsRequirement is the name under which reports list doubts among the requirements.
-const noDoubtsRequirement = "a check without doubts"
-
 // applyRequirements compares the verdict with the requirements, and sets r.Ruling and the verdict's
 // final answer. It may be called again after the verdict has changed.
 func (r *Result) applyRequirements(ctx context.Context) {
@@ -166,7 +163,6 @@ func (r *Result) applyRequirements(ctx context.Context) {
 		Flags: policy.Flags{Level: o.Check.Promise, MaxStaleness: o.Check.MaxStaleness, MaxOverlap: o.MaxOverlap, FailOn: o.FailOn, Allow: o.Allow, ByWork: o.ByWork},
 	}
 	r.Ruling = o.Policy.Rule(r.Verdict, request)
-	withholdPass(r.Ruling, noDoubtsRequirement, policy.WholeOf(r.Verdict), r.collectDoubts())
 	r.Verdict.Final = new(r.Ruling.Final(r.Verdict))
 	// A pass must not exit with 0 if the run itself failed, or its verdict could not be saved.
 	if r.RunErr != nil && r.Answer() == verdicts.Holds {
@@ -196,39 +192,8 @@ func (r *Result) chooseIncident() {
 	}
 }
 
-// collectDoubts returns the reasons not to pass under any policy. Usually these are the subject's
-// doubts.
-//
-// The verdict can also have a doubt that the subject lacks, such as that the run failed.
-func (r *Result) collectDoubts() []verdicts.Note {
-	v := r.Verdict.CompletedByLog() // the log may settle what the history leaves open
-	if len(r.Subject.Doubts) == 0 && v.IsInDoubt() {
-		return []verdicts.Note{{Code: verdicts.CodeNotDecided, Text: "the history shows less than it seems to; see the warnings"}}
-	}
-	return r.Subject.Doubts
-}
-
-// withholdPass turns a pass into undecided if there are doubts. It adds each doubt to the ruling's
-// list of requirements, as an undecided entry with the name in requirement. It ignores what the
-// policy requires and allows, so no policy can get around it.
-func withholdPass(ruling *policy.Ruling, requirement string, basis policy.Basis, doubts []verdicts.Note) {
-	// If a consistency level already fails or is undecided, there is no pass to withhold.
-	// WithoutAdded leaves additional requirements, such as --fail-on, out of this test. If only
-	// such a requirement fails, the doubts must still be listed, or the report would say that
-	// everything else holds.
-	if ruling.WithoutAdded().Answer != verdicts.Holds {
-		return
-	}
-	for _, doubt := range doubts {
-		if ruling.Answer == verdicts.Holds {
-			ruling.Answer = verdicts.Undecided
-		}
-		ruling.Findings = append(ruling.Findings, policy.Finding{Asked: requirement, About: verdicts.AboutRun, From: policy.Promise, Answer: verdicts.Undecided, Why: doubt.Text, Basis: basis})
-	}
-}
-
 // newRecheck returns the function with which a policy checks the subject again, for other read
-// paths, levels, limits on staleness or allowed anomalies. Each new verdict gets the subject's doubts too.
+// paths, levels, limits on staleness or allowed anomalies.
 func (r *Result) newRecheck(ctx context.Context) func([]string, verdicts.Level, time.Duration, []verdicts.Kind) (*verdicts.Verdict, error) {
 	s, first := r.Subject, r.checkOptions()
 	return func(paths []string, level verdicts.Level, limit time.Duration, allowed []verdicts.Kind) (*verdicts.Verdict, error) {
@@ -240,12 +205,7 @@ func (r *Result) newRecheck(ctx context.Context) func([]string, verdicts.Level, 
 		o.Promise = level
 		o.MaxStaleness = limit
 		o.Allowed = allowed
-		v, err := s.checkAgain(ctx, o)
-		if err != nil {
-			return nil, err
-		}
-		s.addDoubtsTo(v)
-		return v, nil
+		return s.checkAgain(ctx, o)
 	}
 }
 

@@ -25,11 +25,10 @@ func Logs(report *forensics.Report, doubts []verdicts.Note, o Options) *policy.R
 		report.Doubt(doubt.Text)
 	}
 	flags := policy.Flags{Level: o.Check.Promise, MaxOverlap: o.MaxOverlap, FailOn: o.FailOn, Allow: o.Allow}
-	ruling := o.Policy.JudgeLogs(report, policy.Request{Now: o.Now, Flags: flags})
 	if flags.Level != verdicts.None { // the report's own doubts are about a divergence
 		doubts = xslices.ConvertAll(report.Doubts, func(text string) verdicts.Note { return verdicts.Note{Text: text} })
 	}
-	withholdPass(ruling, policy.OneOrder, policy.Basis{}, doubts)
+	ruling := o.Policy.JudgeLogs(report, doubts, policy.Request{Now: o.Now, Flags: flags})
 	report.Summary = cmp.Or(decidingSummary(report, ruling), report.Summary)
 	report.Final = new(finalOfLogs(report, ruling))
 	return ruling

@@ -60,13 +60,8 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 		}
 	}
 	// Confirm calls the function on the other readings, and returns an error if they disagree with r.
-	// A dispute is about the first reading and one of another class, so the result of the latest such one is kept.
-	known := [2]Result{r}
 	agreement, err := read.Confirm(r.judgement(), func(reading formats.Reading) (formats.Judgement, error) {
 		other := judgeReading(reading)
-		if !reading.IsDoubt && other.judgement().Class != r.judgement().Class {
-			known[1] = other
-		}
 		if ctx.Err() != nil && other.Answer() != verdicts.Violated {
 			return formats.Judgement{}, ErrInterrupted
 		}
@@ -87,21 +82,16 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 	if r.Err != nil {
 		return r
 	}
-	// The readings have the same answer, but one shows only lag and another a divergence. The
-	// verdict must then claim neither, so Unclassify reduces it to what both readings support.
+	// The readings have the same answer, but one shows only lag and another a divergence. The result then has the milder
+	// facts, and claims neither class.
 	if d := agreement.Dispute; d != nil {
-		resultOf := func(reading formats.Reading) Result {
-			if i := slices.IndexFunc(known[:], func(r Result) bool { return r.Subject.History == reading.History }); i >= 0 {
-				return known[i]
-			}
-			return judgeReading(reading)
+		if r.Subject.History != d.Lagging.History {
+			r = judgeReading(d.Lagging)
 		}
-		r = resultOf(d.Lagging)
-		divergent := resultOf(d.Divergent)
-		if r.Err != nil || divergent.Err != nil || ctx.Err() != nil { // both were checked before, so time has run out
+		if r.Err != nil || ctx.Err() != nil { // it was checked before, so time has run out
 			return Failed(s.Name, errReadingsUnchecked(ctx))
 		}
-		r.Verdict.Unclassify(&divergent.Verdict.HistoryResult, d.Text)
+		r.Verdict.ClassDispute = d.Text
 		r.applyRequirements(ctx)
 	}
 	// The reader may have better advice than the checker on how this file could record who leads.
@@ -132,13 +122,12 @@ func judgeDoubt(ctx context.Context, s Subject, read formats.Result, o Options, 
 	s.History = doubt.History
 	s.Input = doubt.Notes
 	o.Check.Default = doubt.Initial
+	s.AddDoubt(verdicts.Note{Code: histories.CodeInconclusiveLog, Text: doubt.Text})
 	o.Check.Timeout = firstCheck + extraTimeForDoubt
 	r = Judge(ctx, s, o)
 	if r.Err != nil || r.Answer() == verdicts.Violated {
 		return r, r.Err != nil
 	}
-	verdicts.DoubtAboveAll(r.Verdict, histories.CodeInconclusiveLog, doubt.Text)
-	r.applyRequirements(ctx)
 	r.markRoutineNotes(read)
 	return r, true
 }

@@ -57,7 +57,7 @@ func (r *Result) Answer() verdicts.Answer {
 
 // HasOnlyMissedItsAim reports whether a run is undecided for no other reason than that its faults missed their aim.
 func (r *Result) HasOnlyMissedItsAim() bool {
-	if r.Answer() != verdicts.Undecided || len(r.Verdict.Doubts) == 0 {
+	if r.Answer() != verdicts.Undecided || !r.Verdict.IsInDoubt() || r.Verdict.CompletedByLog().Kept == verdicts.Undecided {
 		return false
 	}
 	isOtherDoubt := func(n verdicts.Note) bool { return !slices.Contains(missedAimCodes, n.Code) }

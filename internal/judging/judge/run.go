@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"slices"
 
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
-	"github.com/stalemate-io/stalemate/internal/policy"
 	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
@@ -119,7 +117,7 @@ func (r *Result) restoreStoredAnswer() {
 	r.Ruling = reports.ByStoredAnswer(r.Subject.Name, r.Verdict).Ruling
 	r.addSubjectNotes()
 	if len(r.Subject.Doubts) > 0 {
-		withholdPass(r.Ruling, noDoubtsRequirement, policy.WholeOf(r.Verdict), r.Subject.Doubts)
+		r.Ruling = r.Ruling.Decide(r.Verdict)
 		r.Verdict.Final = new(r.Ruling.Final(r.Verdict))
 	}
 }
@@ -176,7 +174,7 @@ func (q *question) producesOwnVerdict() bool {
 
 // hitSearchLimit reports whether the checker ran out of time, steps or memory.
 func hitSearchLimit(v *verdicts.Verdict) bool {
-	return slices.ContainsFunc(v.Doubts, func(doubt verdicts.Note) bool { return doubt.Code == verdicts.CodeSearchLimit })
+	return v.Kept == verdicts.Undecided && v.UndecidedCode == verdicts.CodeSearchLimit
 }
 
 // formatAnswer returns an answer with its deciding requirement, such as "FAIL (no stale-leader

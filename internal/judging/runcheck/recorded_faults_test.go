@@ -36,8 +36,8 @@ func TestALogWhoseFaultsMissedTheirAimDoesNotPass(t *testing.T) {
 		if len(v.Doubts) > 0 {
 			got = v.Doubts[0].Code
 		}
-		if got != want || (v.Kept == verdicts.Holds) != (want == "") {
-			t.Errorf("%s: got %s with %v, want the doubt %q", story, v.Kept, v.Doubts, want)
+		if got != want || (v.Answer() == verdicts.Holds) != (want == "") {
+			t.Errorf("%s: got %s with %v, want the doubt %q", story, v.Answer(), v.Doubts, want)
 		}
 	}
 }

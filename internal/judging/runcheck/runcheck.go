@@ -92,8 +92,7 @@ func judgeAndExplain(ctx context.Context, run *runs.Run, h *histories.History, o
 }
 
 // JudgeHistory checks a run's history without reading any file. info is the content of run.json,
-// and log is the system's own record of what it committed, or nil. If there are doubts about the
-// run, everything that would hold becomes undecided.
+// and log is the system's own record of what it committed, or nil. The verdict has the doubts about the run.
 func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, log *histories.Log, o checker.Options) (*verdicts.Verdict, error) {
 	o, err := Options(info, o)
 	if err != nil {
@@ -136,14 +135,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 		v.Warn(n.Code, n.Text)
 	}
 	if wipe != "" {
-		v = discountAfterWipe(v, wipe)
-	}
-	// If the run may have misread the system's responses, even a violation cannot be trusted.
-	// Withdrawn makes everything undecided.
-	for _, n := range info.Notes {
-		if n.Code == verdicts.CodeDoubtfulAnswers {
-			v = v.Withdrawn(n.Code, n.Text)
-		}
+		addWipe(v, wipe)
 	}
 	// Add what reports need to know about the system and the run's settings.
 	markKnownStalePaths(info, v)

@@ -41,17 +41,16 @@ func describeFirstWipe(info *runs.Info, h *histories.History) string {
 
 const tmpfsRemedy = "keep the data in a persistent volume, or use faults that pause or partition"
 
-// discountAfterWipe returns the verdict for a run that had a wipe. A clean pass stays, with a
-// warning. Any other verdict is replaced by an undecided one, which names the wipe as the possible
-// reason.
-func discountAfterWipe(v *verdicts.Verdict, wipe string) *verdicts.Verdict {
+// addWipe adds a wipe to the verdict of its run. For a clean pass it is a warning. Otherwise it is a doubt, which names
+// the wipe as the possible reason for what went wrong.
+func addWipe(v *verdicts.Verdict, wipe string) {
 	lostWrites := v.Lost != nil && v.Lost.Writes > 0
 	diverged := v.Class == verdicts.ClassDivergent || v.Metadata.Differs()
 	// A run can pass with these findings if no promise forbids them, but the wipe may have caused them.
 	hasFindings := lostWrites || diverged || len(v.Tested.Crashes) > 0
 	if v.Answer() == verdicts.Holds && !hasFindings {
 		v.Warn(verdicts.CodeTmpfsEmptied, wipe+", so a restart with the data on disk was not tested; "+tmpfsRemedy)
-		return v
+		return
 	}
 	var consequence string
 	switch {
@@ -66,11 +65,5 @@ func discountAfterWipe(v *verdicts.Verdict, wipe string) *verdicts.Verdict {
 	default:
 		consequence = "the run did not pass"
 	}
-	w := v.Withdrawn(verdicts.CodeTmpfsEmptied, wipe+", which may be why "+consequence+"; "+tmpfsRemedy)
-	// Do not report the nodes that crashed or stayed down either, since the wipe may be the reason.
-	tested := *v.Tested
-	tested.Crashes = nil
-	tested.NotRestarted = nil
-	w.Tested = &tested
-	return w
+	v.Doubt(verdicts.CodeTmpfsEmptied, wipe+", which may be why "+consequence+"; "+tmpfsRemedy)
 }

@@ -12,6 +12,7 @@ var verdictFormat = format{
 	name: "a verdict", versionField: "format", current: verdicts.Format,
 	steps: map[int]func(object) error{
 		1: upgradeVerdict1,
+		2: upgradeVerdict2,
 	},
 }
 

@@ -42,10 +42,10 @@ func TestOtherFilesAreRefusedByName(t *testing.T) {
 func TestTheDoubtOfARunReachesEveryResult(t *testing.T) {
 	const failed = "the run failed: no disk"
 	undecided := `"holds":"undecided","reason":"` + failed + `"`
-	v := parseFormat1(t, undecided+`,"warnings":["`+failed+`"],"paths":{"get":{`+undecided+`}},"with_log":{"judgement":{`+undecided+`}}`)
+	v := parseFormat1(t, undecided+`,"warnings":["`+failed+`"],"paths":{"get":{`+undecided+`}},"with_log":{"holds":"undecided","judgement":{`+undecided+`}}`)
 	want := []verdicts.Note{{Code: verdicts.CodeRunFailed, Text: failed}}
 	for name, got := range map[string][]verdicts.Note{
-		"the warnings": v.Notes, "the doubts": v.Doubts, "the path": v.Paths["get"].Doubts, "the log": v.WithLog.Judgement.Doubts,
+		"the warnings": v.Notes, "the doubts": v.WhyUndecided(), "the path": v.Paths["get"].WhyUndecided(), "the log": v.WithLog.Judgement.WhyUndecided(),
 	} {
 		if !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: got %v, want %v", name, got, want)
@@ -98,5 +98,21 @@ func TestAnUpgradeKeepsLargeNumbersExact(t *testing.T) {
 	v := parseFormat1(t, fmt.Sprintf(`"paths":{"get":{"anomalies":[{"witness":[{"version":%d}]}]}}`, int64(zxid)))
 	if got := *v.Paths["get"].Anomalies[0].Witness[0].Version; got != zxid {
 		t.Errorf("got the version %d, want %d", got, int64(zxid))
+	}
+}
+
+func TestTheDoubtsOfFormat2StillWithholdAPass(t *testing.T) {
+	for name, fields := range map[string]string{
+		"an undecided run": `"holds":"undecided","doubts":[{"code":"moment-missed","text":"missed"}]`,
+		"a failure":        `"holds":"violated"`,
+	} {
+		v, err := ParseVerdict([]byte(`{"format":2,"levels":{"none":"undecided"},`+fields+`}`), name)
+		if err != nil || !v.IsInDoubt() {
+			t.Errorf("%s: got %+v, %v, want a doubt", name, v, err)
+		}
+	}
+	v, err := ParseVerdict([]byte(`{"format":2,"levels":{"none":"holds"},"holds":"holds","silent_paths":["a"],"hardly_tried_paths":["b"]}`), "a pass")
+	if err != nil || v.IsInDoubt() || !reflect.DeepEqual(v.SilentPaths, []string{"a", "b"}) {
+		t.Errorf("got %+v, %v, want two silent paths and no doubt", v, err)
 	}
 }
