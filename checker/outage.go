@@ -43,7 +43,10 @@ func (v *draft) measureOutages(h *histories.History, d *catalog.Descriptor, cutO
 }
 
 func outageOf(p *outage.Period) verdicts.Outage {
-	o := verdicts.Outage{Of: p.Service, FromMS: new(words.MS(p.From)), ToMS: new(words.MS(p.To)), LengthMS: words.MS(p.To - p.From), Majority: p.Majority, LostWrites: p.LostWrites}
+	o := verdicts.Outage{
+		Of: p.Service, FromMS: new(words.MS(p.From)), ToMS: new(words.MS(p.To)), LengthMS: words.MS(p.To - p.From),
+		Majority: p.Majority, OnlyNodesTried: p.OnlyNodesTried, LostWrites: p.LostWrites,
+	}
 	for _, f := range p.Faults {
 		o.Faults = append(o.Faults, verdicts.OutageFault{Fault: faultOf(&f.FaultSpan), Whole: f.Whole, OnlyTargetsAsked: f.OnlyTargetsAsked, Majority: f.Majority})
 	}

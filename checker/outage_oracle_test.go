@@ -352,7 +352,7 @@ func TestMajoritiesAgreeWithTheLinks(t *testing.T) {
 		}
 		v := &checker.Verdict{}
 		checker.MeasureOutages(v, h)
-		truth := verdicts.MajorityYes
+		truth := verdicts.MajoritySpared
 		for at := from; at < to; at++ {
 			if !hasMajority(len(nodes), faults, at) {
 				truth = verdicts.MajorityNo
@@ -364,7 +364,7 @@ func TestMajoritiesAgreeWithTheLinks(t *testing.T) {
 		}
 		answers[got]++
 	}
-	if min(answers[verdicts.MajorityYes], answers[verdicts.MajorityNo], answers[verdicts.MajorityUnknown]) < scale.Floor(t, 100) {
+	if min(answers[verdicts.MajoritySpared], answers[verdicts.MajorityNo], answers[verdicts.MajorityUnknown]) < scale.Floor(t, 100) {
 		t.Errorf("too few of some answer: %v", answers)
 	}
 }

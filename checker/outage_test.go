@@ -41,8 +41,8 @@ func TestWhatAnOutageSaysOfTheMajority(t *testing.T) {
 		want     verdicts.Majority
 		headline bool
 	}{
-		"one of three is cut off":      {fault("isolate", "n1"), verdicts.MajorityYes, true},
-		"one of three is partitioned":  {fault("partition", "n1"), verdicts.MajorityYes, true},
+		"one of three is cut off":      {fault("isolate", "n1"), verdicts.MajoritySpared, true},
+		"one of three is partitioned":  {fault("partition", "n1"), verdicts.MajoritySpared, true},
 		"a partition names two":        {append(fault("partition", "n1 n2"), three), verdicts.MajorityUnknown, false},
 		"a power loss dropped nothing": {append(fault("power-loss", `n1 n2 no-effect="only a kill"`), three), verdicts.MajorityNo, false},
 		"two are shut down":            {append(fault("terminate", "n1 n2 shuts-down=true"), three), verdicts.MajorityNo, false},
@@ -53,9 +53,10 @@ func TestWhatAnOutageSaysOfTheMajority(t *testing.T) {
 		"a node that no client uses":   {fault("kill", "db"), verdicts.MajorityUnknown, false},
 		"a leader that no client uses": {append(fault("kill", "n1"), "0s c1 leads"), verdicts.MajorityUnknown, false},
 		"the only controller":          {append(fault("kill", "c1"), roles...), verdicts.MajorityUnknown, false},
-		"one broker":                   {append(fault("kill", "n1"), roles...), verdicts.MajorityYes, true},
+		"one broker":                   {append(fault("kill", "n1"), roles...), verdicts.MajoritySpared, true},
 		"faults may not be recorded":   {nil, verdicts.MajorityUnknown, false},
-		"the fault lasts longer":       {[]string{"1.9s start-kill n1"}, verdicts.MajorityYes, false},
+		"only members are recorded":    {[]string{three}, verdicts.MajorityUnknown, false},
+		"the fault lasts longer":       {[]string{"1.9s start-kill n1"}, verdicts.MajoritySpared, false},
 		"a node did not come back": {append(fault("isolate", "n1"), three,
 			"0.5s start-kill n2", `1s stop-kill n2 error="no start"`), verdicts.MajorityUnknown, false},
 		"a node has left": {append(fault("isolate", "n1"), three,
@@ -68,9 +69,29 @@ func TestWhatAnOutageSaysOfTheMajority(t *testing.T) {
 		if o := v.Outages[0]; o.Majority != test.want || (o.Unexplained() != nil) != test.headline || o.LengthMS != 10000 || v.Answer() != checker.Holds {
 			t.Errorf("%s: %+v", name, o)
 		}
-		v.Doubt(verdicts.CodeRunFailed, "a server crashed")
-		if o := v.Outages[0]; o.Majority == verdicts.MajorityYes || o.Unexplained() != nil || strings.Contains(o.Text, "A majority was") {
-			t.Errorf("%s, after a crash: %+v", name, o)
+		if text := v.Outages[0].Text; strings.Contains(text, "majority") != (test.want == verdicts.MajorityNo) {
+			t.Errorf("%s: %s", name, text)
+		}
+	}
+}
+
+func TestAnOutageNamesTheNodesTriedOnlyIfThatIsTrueOfAllOfIt(t *testing.T) {
+	const (
+		start   = "default lasts=1s; 0s members a b c; 0s..1ms a write 1; 1.5s start-isolate a; 2s a write 2 fail; "
+		rest    = "; 5s stop-isolate a; 6s a write 4 fail; 7.5s start-isolate a; 8s a write 5 fail; 9.5s stop-isolate a; 11s..11001ms b write 6; 13s..13001ms b read 6"
+		summary = "From 2.0 s to 9.0 s no write succeeded for 7.0 s, under isolate a."
+	)
+	for write, want := range map[string]string{
+		"4s a write 3 fail": summary + " All writes that began in that time went to a.",
+		"4s b write 3 fail": summary,
+		"4s write 3 fail":   summary,
+	} {
+		v, err := checker.Check(t.Context(), script.History(t, start+write+rest), checker.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := v.Outages[0].Text; got != want {
+			t.Errorf("%s:\ngot  %s\nwant %s", write, got, want)
 		}
 	}
 }

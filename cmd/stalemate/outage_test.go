@@ -48,8 +48,8 @@ func TestAnOutageFailsOnlyUnderALimit(t *testing.T) {
 		write(t, ".", name+".yaml", "version: 1\nmax-outage: "+limit+"\n")
 	}
 	const (
-		outage      = "no write succeeded for 10.0 s, throughout the fault isolate n1, although a majority was connected."
-		reservation = "No write succeeded for 10.0 s, throughout the fault isolate n1, although a majority was connected."
+		outage      = "no write succeeded for 10.0 s, throughout the fault isolate n1, although it hit only a minority of the nodes."
+		reservation = "No write succeeded for 10.0 s, throughout the fault isolate n1, although it hit only a minority of the nodes."
 		passes      = "PASS: every read saw the newest acknowledged write. - " + reservation
 		fails       = "FAIL: " + outage + " verdict linearizable; required and broken: outage at most 5s"
 		open        = "required and undecided: outage at most 1m0s"
@@ -70,7 +70,7 @@ func TestAnOutageFailsOnlyUnderALimit(t *testing.T) {
 		{"check untimed.jsonl", exitHolds, "PASS: "},
 		{"check untimed.jsonl --policy lax.yaml", exitUndecided, open},
 		{"check untimed.jsonl --max-outage 1m", exitUndecided, open},
-		{"check timed.jsonl untimed.jsonl --max-outage 5s", exitViolated, "although a majority was connected [timed.jsonl]"},
+		{"check timed.jsonl untimed.jsonl --max-outage 5s", exitViolated, "although it hit only a minority of the nodes [timed.jsonl]"},
 		{"check timed.jsonl --max-outage -1s", exitUsage, "expected a duration"},
 		{"check timed.jsonl --policy zero.yaml", exitUsage, "zero.yaml:2:13: expected a duration above zero"},
 		{"check timed.jsonl --policy writes.yaml", exitUsage, "one limit applies to both"},
@@ -108,7 +108,7 @@ func withFirstTry(t *testing.T, args string, files ...string) *exec.Cmd {
 func TestALeaderThatIsNeverReplacedIsAnOutage(t *testing.T) {
 	out, said, code := outcome(t, withFirstTry(t, "run no-failover.yaml --seed 1", "no-failover.yaml", "mock.py"))
 	headline, _, _ := strings.Cut(out, "\n\n")
-	namesOutage := strings.Contains(inOneLine(headline), "throughout the fault isolate-leader n1, although a majority was connected")
+	namesOutage := strings.Contains(inOneLine(headline), "throughout the fault isolate-leader n1, although it hit only a minority of the nodes")
 	if code != exitUndecided || !namesOutage || !strings.Contains(inOneLine(headline), "so no failover was tested") {
 		t.Errorf("exit code %d\n%s%s", code, out, said)
 	}

@@ -121,7 +121,7 @@ func TestOnlyAnOrdinaryElectionIsNotToldAsAnOutage(t *testing.T) {
 		v := judgedSteps(t, staleAtOldLeader)
 		v.Tested.LeaderChanges[0].AtMS = &test.takeoverMS
 		v.Tested.SessionTimeoutMS = test.sessionMS
-		fault := verdicts.OutageFault{Fault: verdicts.Fault{Name: "isolate", Targets: []string{test.hit}}, Majority: verdicts.MajorityYes}
+		fault := verdicts.OutageFault{Fault: verdicts.Fault{Name: "isolate", Targets: []string{test.hit}}, Majority: verdicts.MajoritySpared}
 		v.Outages = []verdicts.Outage{{
 			Of: verdicts.Writes, FromMS: new(1000.0), ToMS: &test.toMS, LengthMS: test.toMS - 1000, Faults: []verdicts.OutageFault{fault}, Text: "its story",
 		}}

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // How many outages a brief text and a table have, unless all are asked for.
@@ -30,7 +30,7 @@ const (
 	ordinaryOutage outageGravity = iota
 	// longOutage has no known excuse, such as an election.
 	longOutage
-	// wholeFaultOutage lasted for a whole fault, although a majority was connected.
+	// wholeFaultOutage lasted for a whole fault, although that hit only a minority.
 	wholeFaultOutage
 )
 
@@ -64,12 +64,10 @@ func outageClause(v *verdicts.Verdict) string {
 
 // onlyAskedClause says that clients tried only the nodes that a fault hit, if they did.
 func onlyAskedClause(o *verdicts.Outage) string {
-	for _, f := range o.Faults {
-		if f.OnlyTargetsAsked && f.Majority == verdicts.MajorityYes {
-			return fmt.Sprintf(", while all %s went to %s, under the fault %s", o.Of, strings.Join(f.Targets, " and "), f.Name)
-		}
+	if len(o.OnlyNodesTried) == 0 {
+		return ""
 	}
-	return ""
+	return fmt.Sprintf(", while all %s went to %s", o.Of, words.Nodes(o.OnlyNodesTried))
 }
 
 // longOutageMS is more than an election usually takes.
@@ -122,7 +120,7 @@ func unexcusedMS(o *verdicts.Outage) float64 {
 func wholeFaultClause(v *verdicts.Verdict) string {
 	for _, o := range outagesLongestFirst(v) {
 		if f := o.Unexplained(); f != nil {
-			return fmt.Sprintf("%s, throughout the fault %s, although a majority was connected", o.Summary(), f.Label())
+			return fmt.Sprintf("%s, throughout the fault %s, although it hit only a minority of the nodes", o.Summary(), f.Label())
 		}
 	}
 	return ""
@@ -180,8 +178,8 @@ func OutageTable(v *verdicts.Verdict, limit int) *Table {
 
 func majorityWord(m verdicts.Majority) string {
 	switch m {
-	case verdicts.MajorityYes:
-		return "connected"
+	case verdicts.MajoritySpared:
+		return "not hit"
 	case verdicts.MajorityNo:
 		return "none"
 	}

@@ -27,13 +27,15 @@ type Outage struct {
 	LengthMS float64 `json:"length_ms"`
 	// Faults lists the faults that were in force for some of the time, at most 32 of them.
 	Faults []OutageFault `json:"faults,omitempty"`
-	// Majority is yes if a majority of the nodes was connected all the time, and no if at some time
-	// no majority was.
+	// Majority says what the recorded faults did to the majority of the nodes.
 	Majority Majority `json:"majority_connected"`
+	// OnlyNodesTried is set if all attempts that began during the outage went to nodes that one of its faults hit. It has
+	// the nodes to which they went.
+	OnlyNodesTried []string `json:"only_nodes_tried,omitempty"`
 	// LostWrites counts the writes that a cut-off node acknowledged during the outage, and that are
 	// or appear lost.
 	LostWrites int `json:"lost_writes,omitempty"`
-	// Text describes the outage in two sentences.
+	// Text describes the outage in words.
 	Text string `json:"text"`
 }
 
@@ -44,7 +46,7 @@ type OutageFault struct {
 	Whole bool `json:"whole,omitempty"`
 	// OnlyTargetsAsked is true if clients then tried only the nodes that the fault hit.
 	OnlyTargetsAsked bool `json:"only_targets_asked,omitempty"`
-	// Majority says whether a majority of the nodes was connected, for the part of the outage in which this
+	// Majority says what the recorded faults did to the majority of the nodes, for the part of the outage in which this
 	// fault was in force.
 	Majority Majority `json:"majority_connected"`
 }
@@ -73,33 +75,26 @@ const (
 	Leading Service = "leader"
 )
 
-// Majority says whether more than half of the nodes were running, and reached each other. If nodes have roles, such
-// as brokers and controllers, each role has its own majority. The value is then yes or no only if that is true of every role.
+// Majority says whether the recorded faults left more than half of the nodes alone. If nodes have roles, such as brokers
+// and controllers, each role has its own majority. The value is then yes or no only if that is true of every role.
+//
+// A history cannot show that nodes reached each other, since they may also fail for reasons that nobody recorded.
 type Majority string
 
 // The values of Majority.
 const (
-	MajorityYes     Majority = "yes"     // A majority was connected all the time.
-	MajorityNo      Majority = "no"      // At some time, no majority was connected.
-	MajorityUnknown Majority = "unknown" // The history shows neither.
+	MajoritySpared  Majority = "yes"     // Faults were in force, and never hit more than a minority at once. Other nodes may have failed by themselves.
+	MajorityNo      Majority = "no"      // At some time, the faults left no majority connected.
+	MajorityUnknown Majority = "unknown" // The history shows neither, or records no fault.
 )
 
-// afterDoubt returns what remains of m if more may have been broken than the history records. Only
-// MajorityNo stays certain.
-func (m Majority) afterDoubt() Majority {
-	if m == MajorityNo {
-		return m
-	}
-	return MajorityUnknown
-}
-
 // Unexplained returns a fault that the system should have survived: no write succeeded while the fault
-// lasted, although a majority was connected and clients sent writes to that majority. It returns nil if
+// lasted, although it hit only a minority, and clients did not stick to that minority. It returns nil if
 // the outage has no such fault.
 func (o *Outage) Unexplained() *OutageFault {
 	for i := range o.Faults {
 		f := &o.Faults[i]
-		clientsTriedMajority := f.Majority == MajorityYes && !f.OnlyTargetsAsked
+		clientsTriedMajority := f.Majority == MajoritySpared && !f.OnlyTargetsAsked
 		if o.Of == Writes && f.Whole && clientsTriedMajority {
 			return f
 		}
@@ -133,11 +128,14 @@ const maxFaultsInText = 3
 func (o *Outage) Describe() string {
 	from := timetext.Time(timetext.FromMS(*o.FromMS))
 	to := timetext.Time(timetext.FromMS(*o.ToMS))
-	what := fmt.Sprintf("From %s to %s %s, %s.", from, to, o.Summary(), o.faultsClause())
-	if o.Of == Leading {
-		return what
+	text := fmt.Sprintf("From %s to %s %s, %s.", from, to, o.Summary(), o.faultsClause())
+	if o.Majority == MajorityNo {
+		return text + " For some or all of that time, no majority was connected."
 	}
-	return what + " " + o.majoritySentence()
+	if len(o.OnlyNodesTried) > 0 {
+		return text + fmt.Sprintf(" All %s that began in that time went to %s.", o.Of, words.Nodes(o.OnlyNodesTried))
+	}
+	return text
 }
 
 // faultsClause names the faults of the outage, as in "under kill n1 and pause n2".
@@ -155,33 +153,4 @@ func (o *Outage) faultsClause() string {
 		faults = append(faults[:maxFaultsInText-1], "other faults")
 	}
 	return "under " + strings.Join(faults, " and ")
-}
-
-// majoritySentence says whether a majority was connected during the outage.
-func (o *Outage) majoritySentence() string {
-	switch o.Majority {
-	case MajorityYes:
-		if i := slices.IndexFunc(o.Faults, func(f OutageFault) bool { return f.OnlyTargetsAsked }); i >= 0 {
-			return fmt.Sprintf("A majority was connected, but nobody asked it: under that fault, all %s went to %s.", o.Of, words.Nodes(o.Faults[i].Targets))
-		}
-		return "A majority was connected."
-	case MajorityNo:
-		return "For some or all of that time, no majority was connected."
-	}
-	return "Whether a majority was connected is unknown."
-}
-
-// DoubtMajorities changes every claim that a majority was connected during an outage to unknown. A
-// run calls it if it knows that more was broken than the faults in the history say.
-func (v *HistoryResult) DoubtMajorities() {
-	v.Outages = slices.Clone(v.Outages)
-	for i := range v.Outages {
-		o := &v.Outages[i]
-		o.Majority = o.Majority.afterDoubt()
-		o.Faults = slices.Clone(o.Faults)
-		for k := range o.Faults {
-			o.Faults[k].Majority = o.Faults[k].Majority.afterDoubt()
-		}
-		o.Text = o.Describe()
-	}
 }

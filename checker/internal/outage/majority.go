@@ -15,15 +15,15 @@ func majorityOfBoth(m verdicts.Majority, other verdicts.Majority) verdicts.Major
 	switch {
 	case m == verdicts.MajorityNo || other == verdicts.MajorityNo:
 		return verdicts.MajorityNo
-	case m == verdicts.MajorityYes && other == verdicts.MajorityYes:
-		return verdicts.MajorityYes
+	case m == verdicts.MajoritySpared && other == verdicts.MajoritySpared:
+		return verdicts.MajoritySpared
 	}
 	return verdicts.MajorityUnknown
 }
 
 // membership is what a history shows about its nodes, and about what the faults did to them.
 //
-// A majority is connected if more than half of the nodes are hit by no fault. That needs no knowledge of
+// A majority is spared if more than half of the nodes are hit by no fault. That needs no knowledge of
 // what a fault does: a one-way cut at n1 leaves n2 and n3 alone, while a bridge hits both of its
 // sides, and so decides nothing. No majority is connected if half of the nodes are certainly out.
 //
@@ -60,6 +60,12 @@ func (f *faultInForce) takesOut(at int64) bool {
 	cuts := f.Declared && f.Traits.Any(histories.Cuts) && !f.Leaked
 	isInForce := f.inForce <= at && at < f.healing
 	return isInForce && (stops || cuts)
+}
+
+// hitsAll reports whether there are any nodes, and all of them are targets of the fault.
+func (f *faultInForce) hitsAll(nodes []string) bool {
+	isSpared := func(node string) bool { return !slices.Contains(f.Targets, node) }
+	return len(nodes) > 0 && !slices.ContainsFunc(nodes, isSpared)
 }
 
 func newMembership(h *histories.History, hasBrokers bool) *membership {
@@ -135,7 +141,7 @@ func eventsFrom(events []histories.Event, position int32) []histories.Event {
 
 // majorityDuring returns the answer for a period. faults includes all that overlap it.
 func (c *membership) majorityDuring(faults []*faultInForce, from, to int64) verdicts.Majority {
-	if len(c.groups) == 0 || len(faults) > maxOutageFaults {
+	if len(c.groups) == 0 || len(faults) == 0 || len(faults) > maxOutageFaults {
 		return verdicts.MajorityUnknown
 	}
 	answer := c.majorityAt(faults, from)
@@ -146,8 +152,8 @@ func (c *membership) majorityDuring(faults []*faultInForce, from, to int64) verd
 			}
 		}
 	}
-	if to > c.settled || (len(faults) == 0 && !c.listed) {
-		return majorityOfBoth(answer, verdicts.MajorityUnknown) // in the second case, the history may just not record faults
+	if to > c.settled {
+		return majorityOfBoth(answer, verdicts.MajorityUnknown)
 	}
 	return answer
 }
@@ -180,7 +186,7 @@ func (c *membership) majorityAt(faults []*faultInForce, at int64) verdicts.Major
 	}
 	switch {
 	case yes:
-		return verdicts.MajorityYes
+		return verdicts.MajoritySpared
 	case no:
 		return verdicts.MajorityNo
 	}

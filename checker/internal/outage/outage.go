@@ -1,5 +1,5 @@
 // Package outage finds the periods in which clients tried, and no write or no read succeeded on any node.
-// It also says whether a majority was connected meanwhile, and whether the cluster hardly answered at all.
+// It also says whether the faults spared a majority meanwhile, and whether the cluster hardly answered at all.
 package outage
 
 import (
@@ -45,6 +45,8 @@ type Period struct {
 	Faults     []Fault
 	Majority   verdicts.Majority
 	LostWrites int
+
+	OnlyNodesTried []string
 }
 
 // Fault is a fault that was in force during an outage. Its fields are as in verdicts.OutageFault.
@@ -100,13 +102,17 @@ func (a *attemptLog) explainSilences(m *serviceMeter, members *membership, lost 
 		if m.service == verdicts.Writes {
 			p.LostWrites = a.countLost(lost, s)
 		}
+		tried := a.nodesTried(m.service, s.from, s.to)
 		for _, f := range live[:min(len(live), maxOutageFaults)] {
+			if f.hitsAll(tried) {
+				p.OnlyNodesTried = tried
+			}
 			p.Faults = append(p.Faults, Fault{
 				FaultSpan: f.FaultSpan,
 				Whole:     a.failedThroughout(m.service, s, f),
 				Majority:  members.majorityDuring(live, max(s.from, f.From), min(s.to, f.To)),
 
-				OnlyTargetsAsked: a.triedOnly(f.Targets, m.service, max(s.from, f.inForce), min(s.to, f.healing)),
+				OnlyTargetsAsked: f.hitsAll(a.nodesTried(m.service, max(s.from, f.inForce), min(s.to, f.healing))),
 			})
 		}
 		periods = append(periods, p)

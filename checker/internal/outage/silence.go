@@ -1,6 +1,7 @@
 package outage
 
 import (
+	"maps"
 	"math"
 	"slices"
 	"sort"
@@ -367,15 +368,14 @@ func (a *attemptLog) failedThroughout(service verdicts.Service, s unavailablePer
 	})
 }
 
-// triedOnly reports whether clients began attempts between two times, and all of them at some nodes.
-func (a *attemptLog) triedOnly(nodes []string, service verdicts.Service, from, to int64) (tried bool) {
+// nodesTried returns the sorted names of the nodes at which clients began attempts between two times. An attempt that names
+// no node adds the empty name.
+func (a *attemptLog) nodesTried(service verdicts.Service, from, to int64) []string {
+	nodes := map[string]bool{}
 	for _, op := range a.calledBetween(from, to) {
 		if a.usesService(service, &op) {
-			if !slices.Contains(nodes, a.h.Nodes[op.Node]) {
-				return false
-			}
-			tried = true
+			nodes[a.h.Nodes[op.Node]] = true
 		}
 	}
-	return tried
+	return slices.Sorted(maps.Keys(nodes))
 }

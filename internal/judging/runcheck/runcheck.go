@@ -123,11 +123,6 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	v.Metadata = info.Metadata.WithAliases(o.Names.Keys)
 	addHarmlessFailures(&v.Tested.Writes, info)
 	addRunNotes(v, info, h)
-	// If a node came back late after a fault, more nodes were down than the history shows. So
-	// remove the verdict's claims that a majority was connected during an outage.
-	if v.Warns(verdicts.CodeNotBack) {
-		v.DoubtMajorities()
-	}
 	// The warnings about disk faults depend on whether the run passed, so they come after the
 	// doubts.
 	passed := v.Answer() == verdicts.Holds
