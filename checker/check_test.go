@@ -529,7 +529,8 @@ func TestSetsAreAccountedFor(t *testing.T) {
 		4ms 0: add s 3 info
 		6ms 1: read s [1]
 		16ms 1: read s [1 2]
-		18ms 2: add s 4
+		17.5ms..18ms 2: add s 4
+		19ms final-reads
 		20ms 1: read s [1 2]
 `, checker.Options{})
 	want := &verdicts.Elements{Attempted: 4, Stable: 2, Lost: 1, NeverRead: 1, Stale: 1, StableMS: verdicts.Spread{P50: 3, P99: 3, Max: 3}}
@@ -558,8 +559,8 @@ func TestLagOfObjects(t *testing.T) {
 		want          checker.Answer
 	}{
 		{"an old read", old + "6ms 1: a read s [1,2]", checker.Holds},
-		{"an old read at the end", old, checker.Undecided},
-		{"an old read of one of two sets", old + "6ms 0: add x 1", checker.Undecided},
+		{"an old read at the end", old, checker.Holds},
+		{"an old read of one of two sets", old + "6ms 0: add x 1", checker.Holds},
 		{"a read older than the one before", old + `
 			6ms 1: a read s []`, checker.Violated},
 		{"a queue has no reads", queue.String(), checker.Violated},

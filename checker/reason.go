@@ -25,7 +25,12 @@ import (
 // reasonOf returns the reason for v, which has its class and its answer. f has the findings that v was made from.
 // It may also add a warning to v: see lagOrDivergenceSentence.
 func (v *draft) reasonOf(f *findings.Path, d *catalog.Descriptor) string {
+	// The other sentences are about the strongest level that holds, or about one that is broken. Only that of objects
+	// with an undecided class says what is open.
+	tellsWhatIsOpen := d.Subject == verdicts.OfObjects && v.Class == ClassUndecided
 	switch {
+	case v.Levels[v.Promise] == Undecided && !tellsWhatIsOpen:
+		return openLevelSentence(v, f, d)
 	case d.Subject == verdicts.OfObjects:
 		return v.objectSentence(f, d.Object.Register)
 	case d.Subject == verdicts.OfTransactions:
@@ -36,6 +41,21 @@ func (v *draft) reasonOf(f *findings.Path, d *catalog.Descriptor) string {
 		return brokenLevelSentence(v)
 	}
 	return cmp.Or(f.WhyUndecided, f.Summary)
+}
+
+// openLevelSentence says why the promised level is undecided, and what would decide it.
+func openLevelSentence(v *draft, f *findings.Path, d *catalog.Descriptor) string {
+	why := f.WhyUndecided
+	// For objects whose class is known, WhyUndecided is left over from the search for that class.
+	switch {
+	case d.Subject == verdicts.OfObjects && d.Object.Register:
+		why = "the order of some writes is not known; record the version of each write"
+	case d.Subject == verdicts.OfObjects:
+		why = fmt.Sprintf("the reads of a %s do not show which changes each includes; require %s instead", d.Name, OrderedLag)
+	case len(v.WeakestBroken) == 0 && v.Class == ClassUndecided && why != "":
+		return why // no level is decided, so there is no need to name this one
+	}
+	return fmt.Sprintf("%s is not decided%s", v.Promise, words.Prefixed(": ", why))
 }
 
 // reasonOfPaths returns the reason for a verdict over several paths. names has the sorted names of

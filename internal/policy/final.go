@@ -142,10 +142,7 @@ func (r *Ruling) explainAnswer(f *Finding, v *verdicts.Verdict) string {
 	if f.About.IsStaleness() && f.Answer == verdicts.Violated {
 		return r.addContext(f.Reads.Reason, f, v) // f.Why has only the measured staleness
 	}
-	// Without a policy file, an undecided finding may just repeat that the whole verdict is undecided.
-	// The verdict's reason is then better, since it also says what the other paths proved.
-	isUndecidedLikeVerdict := r.Policy == "" && f.Answer == verdicts.Undecided && v.Kept == verdicts.Undecided
-	if isUndecidedLikeVerdict || f.Why == v.Reason {
+	if f.Why == v.Reason {
 		return v.Reason
 	}
 	return r.addContext(f.Why, f, v)

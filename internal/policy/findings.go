@@ -54,18 +54,18 @@ func (j *judge) checkRequirements(set *readSet, basis Basis) []Finding {
 func (j *judge) checkLevel(set *readSet, basis Basis, level verdicts.Level, from string) Finding {
 	reads := basis.Reads
 	f := levelFinding(set.name, cmp.Or(level, reads.Promise), from, basis)
-	// The checker did not know the policy, so it may have left this level open. It computes some levels only on request,
-	// and gives a session guarantee only a short search unless that is the promise.
-	isMissing := level.IsOnRequest() && reads.Levels[level] == ""
-	wasSearchedBriefly := slices.Contains(verdicts.SessionGuarantees, level) && level != reads.Promise
-	if isMissing || (wasSearchedBriefly && f.Answer == verdicts.Undecided) {
+	// The checker did not know the policy. It computes some levels only on request, searches longest for the promise, and
+	// says only of the promise why it is undecided.
+	if f.Answer == verdicts.Undecided && f.Level != reads.Promise {
 		switch rechecked, err := j.recheckWithLevel(set, level); {
 		case err == nil && set.usesLog(basis):
 			f = levelFinding(set.name, level, from, cmp.Or(rechecked.logged, rechecked.seen))
 		case err == nil:
 			f = levelFinding(set.name, level, from, rechecked.seen)
-		case isMissing:
+		case reads.Levels[level] == "":
 			f.Why = err.Error()
+		case reads.Kept != verdicts.Undecided: // its reason is about another level
+			f.Why = string(level) + " is not decided"
 		}
 	}
 	// The checker itself may have been told to allow some anomalies. Kept, its answer for the promise, then says whether

@@ -66,7 +66,7 @@ type Convergence struct {
 //
 //   - It is stable if the latest read to begin saw it.
 //   - It is lost if it was known before the latest read that missed it began, and no later read saw it.
-//   - It is never read if no read saw it or could be expected to.
+//   - It is never read if no read saw it or could be expected to, or if lag explains why the last read missed it.
 //   - It was stale if it became stable only after a read had missed it while it was known.
 type Elements struct {
 	Attempted int `json:"attempted"`  // The number of elements that clients tried to add.

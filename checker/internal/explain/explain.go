@@ -494,10 +494,14 @@ var sessionWords = map[verdicts.Level]string{
 
 func (x *Explainer) SessionFlaw(f *order.SessionFlaw) verdicts.Anomaly {
 	op := &x.History.Operations[f.Second]
+	proof := slices.Clip(f.Proof)
+	if proof == nil {
+		proof = x.Order.ProofOfOrder(f.Second, f.First)
+	}
 	return verdicts.Anomaly{
 		Kind: verdicts.Kind(f.Level), Key: x.Key(op.Key), Node: x.History.Nodes[op.Node],
 		Text:    x.list(sessionWords[verdicts.Level(f.Level)], []int32{f.First, f.Second}) + x.CauseClause(f.Second, f.First),
-		Witness: x.Witness(append(x.Order.ProofOfOrder(f.Second, f.First), f.First, f.Second)...),
+		Witness: x.Witness(append(proof, f.First, f.Second)...),
 	}
 }
 

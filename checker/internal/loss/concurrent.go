@@ -131,7 +131,7 @@ func (s Finder) decideWithConflicts(c *conflicts, found Found) *verdicts.LossDec
 	}
 	isSuspected := slices.ContainsFunc(found.Misses.Unexplained, func(e *missed.Entry) bool {
 		mayBeOtherReplica := e.Read.Node == 0 && e.IsBrief()
-		return signOf(e) != noSign && !mayBeOtherReplica && !c.mayBeNewest(e.Key, e.Read)
+		return e.Fate.IsSuspicion() && !mayBeOtherReplica && !c.mayBeNewest(e.Key, e.Read)
 	})
 	switch {
 	case isProven && isSuspected:

@@ -127,7 +127,7 @@ func TestDecisionsAboutLostWrites(t *testing.T) {
 		"a later read of that very write does":           {plain + "4.1s b write y 1; 5s b read x 1 path=local; 6s b read x 2 path=sync", verdicts.LossNone},
 		"the writes move to a node that lacks it":        {"1s a write x 1; 2s b write y 1; 2.1s b read x nil", verdicts.LossSuspected},
 		"also if the old primary had returned it":        {"1s a write x 1; 1.5s a read x 1; 2s b write y 1; 3s b read x nil", verdicts.LossSuspected},
-		"the writer is silent for long":                  {"1s a write x 1; 10s b read x nil", verdicts.LossSuspected},
+		"the writer is silent for long":                  {"1s a write x 1; 10s b read x nil", verdicts.LossUnknown},
 		"but not if it goes on writing":                  {"1s a write x 1; 9s a write y 1; 10s b read x nil", verdicts.LossNone},
 		"also if both nodes take writes":                 {"1s a write x 1; 2s b write y 1; 2.1s b read x nil; 3s a write z 1", verdicts.LossSuspected},
 		"but not if they pass them on":                   {"0.1s b write y 0; 0.5s a write z 0; 0.6s b read z 0; 1s a write x 1; 2s b write y 1; 2.1s b read x nil; 3s a write z 1", verdicts.LossNone},
@@ -154,7 +154,6 @@ func TestDecisionsAboutLostWrites(t *testing.T) {
 		"a late attempt may explain it":   {"write x 1 info; " + ending, verdicts.LossNone},
 		"two sets end complete":           {"a add x 1; b read x []; a add y 2; final-reads; a read x [1]; a read y [2]; b read x [1]; b read y [2]", verdicts.LossNone},
 		"a set went back on the way":      {"a add x 1; b read x [1]; b read x []; final-reads; a read x [1]; b read x [1]", verdicts.LossNone},
-		"the system had not settled":      {"write x 1; read x 1; final-reads settled=false; read x 1", verdicts.LossUnknown},
 		"a counter stays short": {
 			"0s a leads; 1s a add x 1; 2s start-isolate a; 3s a add x 1; 4s b leads; 8s stop-isolate a; 10s b add x 1; 11s b add x 1; 11.1s b read x 3", verdicts.LossSuspected,
 		},

@@ -76,7 +76,7 @@ func TestAStaleNodeWithoutAFinalReadIsNamed(t *testing.T) {
 func TestACounterThatGrowsButStaysShortMayHaveLostAnAddition(t *testing.T) {
 	script := "add 1"
 	for sum := range 100 {
-		script += fmt.Sprintf("; a add 1; 1: b read %d", sum+1)
+		script += fmt.Sprintf("; %d00ms a add 1; 1: b read %d", sum+1, sum+1)
 	}
 	checktest.CheckScripts(t, []checktest.Case{{script, checker.Options{Promise: checker.OrderedLag}, "holds, warning maybe-lost"}})
 }

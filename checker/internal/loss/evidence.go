@@ -14,10 +14,8 @@ import (
 
 // This file collects the signs that a write was lost, where they fall short of a proof. Package missed lists the reads
 // that lack an acknowledged write. Consecutive reads at one node that lack the same write form an entry. An entry is
-// unexplained if no rule shows that the write was kept or lost. Such entries differ in how much they suggest a loss:
-//
-//	write 2; read 2 at n2; read 1 at n2    n2 took the write back, which is a strong sign
-//	write 2; read 1 at n2; the end         a weak sign, and only after a failure or if n2 had been behind for long
+// unexplained if no rule shows that the write was kept or lost. The rules in missed/signs.go say which of these
+// suspect a loss.
 //
 // collectLossEvidence describes the strongest sign, and says what the user can record to settle the question.
 // evidence_text.go has the sentences, and DecideLoss in package verdicts turns the evidence into a status.
@@ -61,6 +59,9 @@ func (s Finder) collectLossEvidence(order OrderFacts, misses *missed.Account, lo
 	signs := s.findSigns(misses.Unexplained)
 	e.apparent = signs.apparent
 	e.Sign = s.describeStrongestSign(signs, lost)
+	if e.Sign == "" && len(misses.Splits) > 0 { // either side may have lost its writes
+		e.Sign = s.describeLackedWrite(misses.Splits[0].Last)
+	}
 	e.IsOnlyAtEnd = lost.unproven == nil && signs.wentOn == nil
 	e.IsSuspected = !e.IsOnlyAtEnd || signs.atEnd != nil
 
@@ -75,8 +76,8 @@ func (s Finder) collectLossEvidence(order OrderFacts, misses *missed.Account, lo
 
 // lossSigns sums up the unexplained entries.
 type lossSigns struct {
-	// first is the first entry. wentOn is the first with the sign wentOnWithoutWrite, and atEnd the first with
-	// endedWithoutWrite. Each is nil if there is none.
+	// first is the first entry. wentOn is the first with the fate Abandoned, and atEnd the first with the fate
+	// Unseen. Each is nil if there is none.
 	first, wentOn, atEnd *missed.Entry
 	// endsStale is set if the last read of some node was certainly stale.
 	endsStale bool
@@ -96,9 +97,9 @@ func (s Finder) findSigns(unexplained []*missed.Entry) lossSigns {
 		if entry.Next == nil && !entry.MayBeFresh() {
 			signs.endsStale = true
 		}
-		switch signOf(entry) {
-		case noSign:
-		case wentOnWithoutWrite:
+		switch entry.Fate {
+		case missed.Unexplained, missed.Kept, missed.Lost:
+		case missed.Abandoned:
 			signs.wentOn = cmp.Or(signs.wentOn, entry)
 			if s.model.ValueKind() == written.Counters { // a sum does not show which additions it lacks
 				continue
@@ -106,38 +107,11 @@ func (s Finder) findSigns(unexplained []*missed.Entry) lossSigns {
 			for write := range entry.Acknowledged {
 				signs.apparent[write] = true
 			}
-		case endedWithoutWrite:
+		case missed.Unseen:
 			signs.atEnd = cmp.Or(signs.atEnd, entry)
 		}
 	}
 	return signs
-}
-
-// sign says how an unexplained entry points to a loss.
-type sign int
-
-const (
-	noSign sign = iota
-	// endedWithoutWrite means that the last read of a node lacked the write, after a failure or for seconds. Any
-	// history of a replicated store may end with a read that is only slightly stale.
-	endedWithoutWrite
-	// wentOnWithoutWrite means that a node took the write back, or took over without it.
-	wentOnWithoutWrite
-)
-
-// signOf returns the sign that an unexplained entry gives.
-func signOf(e *missed.Entry) sign {
-	// The read's node leads or is about to. If it acknowledged the lacked write itself, it must also have gone on writing.
-	tookOver := e.Reader != leaders.Follows && (e.WritesOn || e.Read.Node != e.Write().Node)
-	switch {
-	case e.MayBeFresh(), e.IsOnlyCached: // the read may lack nothing, or the store had the write
-		return noSign
-	case e.WentBack(), tookOver:
-		return wentOnWithoutWrite
-	case e.Next == nil && (e.IsEndangered || !e.IsBrief()):
-		return endedWithoutWrite
-	}
-	return noSign
 }
 
 // finalReadsRuleOutLoss reports whether the final reads would have shown any lost write, and show none. Final reads are

@@ -15,7 +15,7 @@ import (
 
 const (
 	finalReadsAdvice = "to tell, record the event final-reads, and read again after it"
-	setOrLogAdvice   = "to prove a loss, add elements to a set or send messages to a log, as a run does with --workload set or log"
+	overwriteAdvice  = "to tell, record the version of each write, or test with a set, in which no write overwrites another"
 )
 
 // lossRemedy returns what the user can record to decide whether writes were lost, or "".
@@ -24,7 +24,7 @@ func (s Finder) lossRemedy() string {
 	case s.model.ValuesAreLeaders:
 		return "to tell, record which changes the store has, with the event store-has"
 	case s.model.HasRegistersAsKeys(): // the next write of a register hides a loss
-		return setOrLogAdvice
+		return overwriteAdvice
 	case recorded.FinalReads(s.h) == histories.Open:
 		return finalReadsAdvice
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
-	"github.com/stalemate-io/stalemate/internal/words"
 )
 
 // This file judges objects other than registers, such as sets, counters and banks. If their history
@@ -145,8 +144,8 @@ func (j *judgement) explainObjects(v *findings.Path) {
 // followSetElements is the invariant of sets. It finds duplicate elements, and acknowledged elements
 // that the last read lacks.
 //
-// After "add 1; add 2; read {1}", the element 2 may be lost or only late. So the levels that seemed to
-// hold become undecided. If the read began after the system had settled, the element cannot be merely
+// After "add 1; add 2; read {1}", the element 2 may be lost or only late, which package loss decides as
+// for any other write. If the read began after the system had settled, the element cannot be merely
 // late, and ordered lag is violated.
 func (j *judgement) followSetElements(context.Context) {
 	// s lists the reads that repeat an element, and the elements that appear to be lost.
@@ -155,19 +154,14 @@ func (j *judgement) followSetElements(context.Context) {
 	for _, read := range s.repeating {
 		j.addFlaw(verdicts.KindDuplicateElements, "a read of a set returned an element twice", read)
 	}
-	// A missing element is either lost or held back by a stuck node. The user may accept both.
-	if len(s.lost) == 0 || (j.Allows(verdicts.KindStuck) && j.Allows(verdicts.KindLost)) {
-		return
-	}
 	final := recorded.FinalReads(j.History)
-	if slices.ContainsFunc(s.lost, func(e element) bool { return j.History.Operations[e.lastAbsent].Invoked > final }) {
+	isMissingAtEnd := slices.ContainsFunc(s.lost, func(e element) bool { return j.History.Operations[e.lastAbsent].Invoked > final })
+	// A missing element is either lost or held back by a stuck node. The user may accept both.
+	if isMissingAtEnd && !(j.Allows(verdicts.KindStuck) && j.Allows(verdicts.KindLost)) {
 		j.answers[verdicts.OrderedLag] = verdicts.Violated
 	}
-	for l, a := range j.answers {
-		if a == verdicts.Holds && l != verdicts.None {
-			j.answers[l] = verdicts.Undecided
-			j.reason = words.Were(len(s.lost), "element") + " missing in the last read, lost or only late; record the event final-reads, and read again after it"
-		}
+	if !isMissingAtEnd && j.answers[verdicts.OrderedLag] == verdicts.Holds {
+		s.countMissingAsLate()
 	}
 }
 

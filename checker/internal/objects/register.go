@@ -48,6 +48,7 @@ func (j *judgement) judgeRegister(ctx context.Context) {
 		j.orderWrites(ctx)
 	}
 	j.addStaleReadsByValue()
+	j.findNonmonotonicReadsByValue()
 	j.judgeWeakerLevels(ctx)
 	j.reviseLinearizability(ctx)
 	j.explainUndecided()

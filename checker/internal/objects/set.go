@@ -142,6 +142,13 @@ func (s *setResult) classify(h *histories.History, e element, latencies *[]float
 	}
 }
 
+// countMissingAsLate is for a set whose reads lag explains. An element that the last read lacks is then not known to be lost.
+func (s *setResult) countMissingAsLate() {
+	s.NeverRead += s.Lost
+	s.Lost = 0
+	s.lost = nil
+}
+
 // describeLostElement describes a lost element.
 func describeLostElement(x *explain.Explainer, e element) verdicts.Anomaly {
 	ops := []int32{e.known, e.lastAbsent}

@@ -20,6 +20,8 @@ const (
 type SessionFlaw struct {
 	Level         Guarantee
 	First, Second int32
+	// Proof has the operations that show which of the two has the newer state. It is nil if the order of the writes does.
+	Proof []int32
 }
 
 // Sessions holds the answers for the four guarantees of Terry et al.
@@ -108,7 +110,7 @@ func (r *resolver) checkSessionOrder(reg *registerOrder, out *keySessions, l Gua
 		out.open = append(out.open, l)
 		return
 	}
-	out.flaws = append(out.flaws, SessionFlaw{l, first, second})
+	out.flaws = append(out.flaws, SessionFlaw{Level: l, First: first, Second: second})
 }
 
 // newerOperation returns the operation of the two that reached the newer state.

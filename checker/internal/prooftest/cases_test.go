@@ -71,7 +71,7 @@ var hardCases = []struct {
 	{"the expected value is older", checker.CASRegister, "", "conflict", "", `write 1 version=1; write 2 version=2; cas [1 3] version=5`},
 	{"falling epochs are not two leaders", checker.Leadership, "", "conflict", "", `write t a version=2; write t b version=1; read t a version=2`},
 
-	{"one of several elements is gone", checker.Set, "", "lost", "the element 2", `add 1; add 2 info; read [1 2]; read [1]`},
+	{"one of several elements is gone", checker.Set, "", "lost", "the element 2", `add 1; add 2 info; a read [1 2]; a read [1]`},
 	{"a set never got an element", checker.Set, checker.Eventual, "unconverged", "", `add 1; add 2; final-reads; read [1]`},
 	{"an equal element had left", checker.Queue, "", "not-linearizable", "", `enqueue 1; dequeue 1; dequeue 1; enqueue 1`},
 	{"a sum needs all additions", checker.Counter, "", "read-your-writes", "", `0: add 4; 0: add 5; 0: read 5`},

@@ -32,7 +32,7 @@ func TestAPathThatNeverAnsweredKeepsNoPromise(t *testing.T) {
 			{outcomes: nine + "info", promise: checker.Linearizable, want: checker.Undecided, code: verdicts.CodePromiseUntested},
 			{outcomes: nine + "info", ofAll: checker.Linearizable, want: checker.Undecided, code: verdicts.CodePromiseUntested},
 			{outcomes: nine + "info", limit: time.Second, want: checker.Undecided, code: verdicts.CodePromiseUntested},
-			{outcomes: nine, promise: checker.Linearizable, want: checker.Holds, code: verdicts.CodePathUntested},
+			{outcomes: "fail", promise: checker.Linearizable, want: checker.Undecided, code: verdicts.CodePromiseUntested},
 			{outcomes: nine + "info", promise: checker.None, want: checker.Holds, code: verdicts.CodePathUntested},
 			{outcomes: nine + "fail", want: checker.Undecided, code: verdicts.CodePromiseUntested}, // the default level
 			{outcomes: nine + "fail", ofAll: checker.None, want: checker.Holds, code: verdicts.CodePathUntested},

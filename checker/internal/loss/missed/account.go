@@ -46,10 +46,18 @@ type Fate int
 
 // The fates.
 const (
+	// Unexplained means that the reader may only lag, but nothing shows that the write was kept.
 	Unexplained Fate = iota
 	Kept
 	Lost
+	// Abandoned and Unseen suspect a loss. With the first, a node went on without the write. With the second, which is
+	// weaker, the history ends without it.
+	Abandoned
+	Unseen
 )
+
+// IsSuspicion reports whether lag cannot explain an entry, although no loss is proven.
+func (f Fate) IsSuspicion() bool { return f == Abandoned || f == Unseen }
 
 // Entry is one or more consecutive reads of a key, at one node and on one path, that lack the same write.
 type Entry struct {
@@ -71,9 +79,6 @@ type Entry struct {
 	Reader leaders.Succession
 	// WritesOn is set if that node acknowledged a later write before it showed another state.
 	WritesOn bool
-	// IsEndangered is set if something but the reads themselves suggests that the write may be gone: its holder failed or
-	// was replaced before them, or is the reader.
-	IsEndangered bool
 	// IsOnlyCached is set if the reads came from a cache, and that was only just behind, or a linearizable path shows
 	// that the store had the write.
 	IsOnlyCached bool
@@ -134,6 +139,7 @@ func isAcknowledgedBefore(write written.Entry, read *histories.Operation) bool {
 
 // Account is the result. Its lists are complete, and in the order of their reads.
 type Account struct {
+	// Unexplained includes the entries that suspect a loss.
 	Unexplained, Lost []*Entry
 	// Behind has the nodes whose last read of a key was stale, and that have no final read of the key.
 	Behind []Behind
@@ -194,7 +200,7 @@ func accountWith(in Input, table []rule) *Account {
 		}
 		entry := new(s.Entry)
 		switch entry.Fate {
-		case Unexplained:
+		case Unexplained, Abandoned, Unseen:
 			account.Unexplained = append(account.Unexplained, entry)
 		case Lost:
 			account.Lost = append(account.Lost, entry)

@@ -19,8 +19,8 @@ import (
 //	went back    s.Had != nil: the reader had returned a newer state before
 //	evidence     a read that returned the write, or a later write that builds on it. s.hasEvidence searches these
 //
-// situation.explain tries every rule with the fate Lost. If none applies, the first rule that finds the write kept
-// sets the fate. If no rule applies, the entry stays unexplained.
+// situation.explain tries every rule with the fate Lost. If none applies, the first other rule that does
+// sets the fate. So a loss is suspected only if nothing shows that the write was kept.
 //
 // s.nodes knows who led and which node acknowledged each write. A node is an index into History.Nodes, where 0 means that
 // the history does not name the node.
@@ -36,7 +36,7 @@ type rule struct {
 }
 
 // rules is the table. In the examples, n1 is the holder and n2 the reader, and the history begins with
-// "write 1 at n1; write 2 at n1". The proofs are in proofs.go.
+// "write 1 at n1; write 2 at n1". The proofs are in proofs.go, and the signs of a loss in signs.go.
 var rules = []rule{
 	{"the next leader went on without the write", Lost, (*situation).isLostAtNextLeader},
 	{"all final reads lack the write", Lost, (*situation).isLostAtFinalReads},
@@ -52,6 +52,9 @@ var rules = []rule{
 	{"a leader applies its own write late", Kept, (*situation).appliesLate},
 	{"the next version builds on the write", Kept, (*situation).nextVersionFollows},
 	{"only a cache lacks the write", Kept, (*situation).isOnlyMissingFromCache},
+	{"the reader took the write back", Abandoned, (*situation).wasTakenBack},
+	{"a leader lacks the write", Abandoned, (*situation).isLackedByLeader},
+	{"no node returns the write again", Unseen, (*situation).isNeverShown},
 }
 
 // isOnRecord finds that the system's own record has every lacked write that was acknowledged before the read.
@@ -281,7 +284,7 @@ func (s *situation) isShownBySuccessor() bool {
 // appliesLate finds a leader that briefly lacks a write which it has committed itself. A follower may
 // acknowledge a write before the leader has applied it, and a path may be a cache.
 func (s *situation) appliesLate() bool {
-	if s.nodeOf(s.Read) != s.holder.Node || s.lag() >= longLag {
+	if !s.heldAllLackedWrites() || s.lag() >= longLag {
 		return false
 	}
 	// A leader that had a fault, or failed a request, may have restarted without the write.
@@ -290,12 +293,6 @@ func (s *situation) appliesLate() bool {
 	}
 	if s.nodes.HasLedAfter(s.holder, s.Read) || s.mayLackInheritedAddition() {
 		return false
-	}
-	// It must have committed all the lacked writes itself.
-	for write := range s.Acknowledged {
-		if s.nodes.HolderOf(write).Node != s.holder.Node {
-			return false
-		}
 	}
 	wasForwarded := s.Write().Node != s.Read.Node && s.Write().Node != 0 && s.Had == nil
 	return (wasForwarded || s.isCache()[s.Read.Path]) && s.isOnlyBehind()

@@ -119,6 +119,9 @@ func TestEachRuleNeedsItsEvidence(t *testing.T) {
 		},
 	}
 	for n, r := range rules {
+		if r.fate.IsSuspicion() {
+			continue // see TestASuspicionNeedsASignThatLagCannotExplain
+		}
 		example, exists := examples[r.name]
 		if !exists {
 			t.Fatalf("the rule %q has no example", r.name)
@@ -132,6 +135,33 @@ func TestEachRuleNeedsItsEvidence(t *testing.T) {
 		}
 		if a := NewAccount(inputOf(t, written.Registers, example.counterexample)); len(a.Unexplained) == 0 {
 			t.Errorf("%s: the counterexample is explained", r.name)
+		}
+	}
+}
+
+func TestASuspicionNeedsASignThatLagCannotExplain(t *testing.T) {
+	t.Parallel()
+	const (
+		begun  = "0s a leads; 1s a write x 1; 2s a write x 2; "
+		cutOff = begun + "2.1s start-isolate a; "
+	)
+	for story, want := range map[string]Fate{
+		cutOff + "3s c read x 2; 4s b leads; 5s c read x 1; 6s b write x 3; 7s c read x 3":     Abandoned,
+		cutOff + "4s b leads; 5s b read x 1; 6s b write x 3; 7s b read x 3":                    Abandoned,
+		cutOff + "3s b read x 1; 14s b read x 1; 15s b leads; 16s b write x 3; 17s b read x 3": Unexplained, // it led only later
+		cutOff + "4s b leads; 5s c read x 1":                                                   Unexplained,
+		cutOff + "3s stop-isolate a; 4s b leads; 5s c read x 1; 15s c read x 1":                Unseen,
+		begun + "2.1s start-kill a; 3s c read x 1":                                             Unseen,
+		begun + "3s a read x 1": Unseen,
+		// The new leader is still applying what it has inherited.
+		cutOff + "2.5s a write x 3 info; 4s b leads; 5s b read x 1; 6s b read x 3; 7s b write x 4": Kept,
+	} {
+		got := Kept
+		if open := NewAccount(inputOf(t, written.Registers, story)).Unexplained; len(open) > 0 {
+			got = open[0].Fate
+		}
+		if got != want {
+			t.Errorf("%s: got the fate %d, want %d", story, got, want)
 		}
 	}
 }
@@ -176,7 +206,8 @@ func TestASplitNeedsTwoSidesThatGoOnApart(t *testing.T) {
 	t.Parallel()
 	const begun = "1s a write x 1; 2s b write x 2; 3s a read x 1; 4s a write x 3; "
 	for steps, want := range map[string]bool{
-		"5s b read x 2; 6s b write x 4":                                      true,
+		"5s b read x 2; 6s b write x 4": true,
+		"4.5s b write x 4; 4.6s a read x 3; 5s a write x 5; 5.5s b read x 4; 6s b write x 6; 6.5s b read x 6; 7s a read x 5; 7.5s a write x 7": true,
 		"5s b read x 3; 6s b write x 4":                                      false,
 		"4.5s a read x 3; 5s b read x 2":                                     false, // b takes no further write
 		"4.2s c write y 1; 4.5s a read y 1; 20s b read x 2; 21s b write x 4": false,

@@ -32,7 +32,7 @@ const (
 	briefLag = int64(time.Second)
 )
 
-// explain tries all proofs of the table. If none applies, the first rule that finds the write kept sets the fate.
+// explain tries all proofs of the table. If none applies, the first other rule that does sets the fate.
 func (s *situation) explain(table []rule) {
 	if len(s.Lacked) == 0 { // the reads lack only writes that nobody was promised
 		s.Fate = Kept
@@ -57,7 +57,6 @@ func (s *situation) explain(table []rule) {
 			break
 		}
 	}
-	s.IsEndangered = s.isEndangered()
 	s.OwnWrite = s.findOwnWrite()
 	for _, r := range table {
 		if (s.Fate == Unexplained || r.fate == Lost) && r.applies(s) {
@@ -87,15 +86,6 @@ func (e *Entry) until() int32 {
 }
 
 func (s *situation) isAtRisk() bool { return s.riskFrom != histories.Open }
-
-// isEndangered returns the value of Entry.IsEndangered. Without the names of nodes, a request that failed is too weak a
-// sign of a failover, so only recorded faults and leaders count.
-func (s *situation) isEndangered() bool {
-	if s.Read.Node != 0 {
-		return s.isAtRisk() || s.nodeOf(s.Read) == s.holder.Node
-	}
-	return s.isAtRisk() && (s.nodes.NamesLeaders() || s.hasFault("", s.Write().Invoked, s.Read.Completed, isAnyFault))
-}
 
 func (a *accountant) nodeOf(op *histories.Operation) string { return a.History.Nodes[op.Node] }
 

@@ -2,8 +2,7 @@ package missed
 
 import (
 	"slices"
-
-	"github.com/stalemate-io/stalemate/internal/histories"
+	"time"
 )
 
 // Split is a time in which two nodes acknowledged writes, and each went on without the other's:
@@ -16,6 +15,9 @@ type Split struct {
 	First, Last *Entry
 }
 
+// minSplitLength is longer than two nodes that forward their writes usually take to see each other's.
+const minSplitLength = int64(2 * time.Second)
+
 // overwritesLackedWrite reports whether the reader goes on with writes of its own, without another node's
 // write that it lacks.
 func (s *situation) overwritesLackedWrite() bool {
@@ -24,23 +26,21 @@ func (s *situation) overwritesLackedWrite() bool {
 	if !areTwoNodes || !s.WritesOn {
 		return false
 	}
-	var next *histories.Operation
 	if s.Next != nil {
-		next = s.source.sourceOf(s.Next)
+		if next := s.source.sourceOf(s.Next); next != nil {
+			return next.Node == s.Read.Node
+		}
 	}
-	return next == nil || next.Node == s.Read.Node
+	return s.writesKeyBefore(s.until()) // each key may have a leader of its own
 }
 
-// findSplits returns, for each path, the first split that lasts beyond briefLag and has an unexplained entry. It
-// takes the entries for which overwritesLackedWrite is true, in order.
+// findSplits returns, for each path, the first split that lasts for minSplitLength. It takes
+// the entries for which overwritesLackedWrite is true, in order.
 func (a *accountant) findSplits(entries []*Entry) (splits []Split) {
 	// A period ends as soon as one of the two nodes returns a write of another node.
 	type period struct {
-		first, last                  *Entry
-		isMutual, hasUnexplainedRead bool
-	}
-	if !slices.ContainsFunc(entries, func(e *Entry) bool { return e.Fate == Unexplained }) {
-		return nil
+		first, last *Entry
+		isMutual    bool
 	}
 	periods := map[[2]int16]*period{}
 	for _, e := range entries {
@@ -55,10 +55,8 @@ func (a *accountant) findSplits(entries []*Entry) (splits []Split) {
 		}
 		found.last = e
 		found.isMutual = found.isMutual || e.Read.Node != found.first.Read.Node
-		found.hasUnexplainedRead = found.hasUnexplainedRead || e.Fate == Unexplained
 		isNewPath := !slices.ContainsFunc(splits, func(s Split) bool { return s.Last.Read.Path == e.Read.Path })
-		isSplit := found.isMutual && found.hasUnexplainedRead
-		if isNewPath && isSplit && timeBetween(found.first.Write().Return, e.Read.Call) >= briefLag {
+		if isNewPath && found.isMutual && timeBetween(found.first.Write().Return, e.Read.Call) >= minSplitLength {
 			splits = append(splits, Split{First: found.first, Last: e})
 		}
 	}

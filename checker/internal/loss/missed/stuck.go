@@ -27,18 +27,24 @@ func (a *accountant) findBehind(last []*Entry, isLeaderOnly func() []bool) (all 
 		// A counter may end with sums that are large enough, but do not count as complete.
 		isReadAgain := isReadAgainAt(e.Read.Node) || (isReadAgainAt(anyNode) && isLeaderOnly()[e.Read.Path])
 		if e.Read.Invoked < a.final && !isReadAgain {
-			all = append(all, Behind{Read: e.Read, LooksStuck: a.faultFreeLag(e) >= longLag})
+			all = append(all, Behind{Read: e.Read, LooksStuck: a.faultFreeLag(e, missedByLastRead(e)) >= longLag})
 		}
 	}
 	return all
 }
 
-// faultFreeLag returns the longest time for which the reader lacked a write while no fault may have held it up.
-func (a *accountant) faultFreeLag(e *Entry) int64 {
-	since := e.Missed.Return
-	if g, isGrowing := e.source.(*growingReads); isGrowing && a.Kind == written.Counters {
-		since = g.missedByValue(written.Entry{Operation: e.Read}).Return // each short sum may have lacked another addition
+// missedByLastRead is e.Missed, except in a counter, where each short sum may have lacked another addition.
+func missedByLastRead(e *Entry) *histories.Operation {
+	if g, isGrowing := e.source.(*growingReads); isGrowing && g.Kind == written.Counters {
+		return g.missedByValue(written.Entry{Operation: e.Read})
 	}
+	return e.Missed
+}
+
+// faultFreeLag returns the longest time after an operation for which the reader was behind while no fault may
+// have held it up.
+func (a *accountant) faultFreeLag(e *Entry, after *histories.Operation) int64 {
+	since := after.Return
 	longest := int64(0)
 	for i := 0; i < len(a.faults) && a.faults[i].Start < e.Read.Completed; i++ {
 		f := &a.faults[i]

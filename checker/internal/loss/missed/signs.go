@@ -1,0 +1,112 @@
+package missed
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/internal/histories"
+)
+
+// This file has the rules of the table that suspect a loss. Each finds something that lag cannot explain. A follower
+// that is behind is no such thing, even if its leader is cut off, or if it leads later.
+
+// wasTakenBack finds a reader that had the write: "read 2 at n2; read 1 at n2".
+func (s *situation) wasTakenBack() bool { return s.lacksWriteForCertain() && s.WentBack() }
+
+// isLackedByLeader finds a reader that already takes the writes: "n2 leads; read 1 at n2; write 3 at n2". If the lacked
+// writes are its own, it must have gone on writing.
+func (s *situation) isLackedByLeader() bool {
+	if s.Reader != leaders.TakesWrites || s.mayOnlyFollow() || !s.lacksWriteForCertain() {
+		return false
+	}
+	lacksOthersWrite := s.Read.Node != s.Write().Node || !s.heldAllLackedWrites()
+	return (lacksOthersWrite || s.WritesOn) && !s.isStillApplyingOldWrites()
+}
+
+// mayOnlyFollow reports whether a reader that has acknowledged writes may still be a follower. Unless the history names
+// leaders, it may have forwarded them, have been replaced since, or lead only other keys.
+func (s *situation) mayOnlyFollow() bool {
+	if s.History.RoleAnswerOf(s.Read).Role == histories.FollowerRole {
+		return true
+	}
+	if s.nodes.NamesLeaders() {
+		return false
+	}
+	last := s.Write()
+	for write := range s.Acknowledged {
+		last = write
+	}
+	if last.Node == s.Read.Node {
+		isOtherNode := func(write written.Entry) bool { return write.Node != s.Read.Node }
+		return s.lag() < briefLag && slices.ContainsFunc(s.Index.Writes(s.Key), isOtherNode)
+	}
+	wasReplaced := len(s.nodes.Acks(s.Read.Node, last.Invoked+1, s.Read.Completed)) == 0
+	leadsOtherKeys := s.History.OrderedPerKey()[s.Read.Path] && !s.writesKeyBefore(s.Read.Completed)
+	return wasReplaced || leadsOtherKeys
+}
+
+// writesKeyBefore reports whether the reader acknowledged a write of the key that was sent after the lacked write, and
+// before a position.
+func (s *situation) writesKeyBefore(position int32) bool {
+	return slices.ContainsFunc(written.InvokedBetween(s.Index.Writes(s.Key), s.Write().Invoked+1, position), func(own written.Entry) bool {
+		return own.Node == s.Read.Node && own.Outcome == histories.Happened
+	})
+}
+
+// isStillApplyingOldWrites reports whether the reader's next state comes from before the takeover. The reader was then
+// catching up. If that state lacks the write too, it has an entry of its own.
+func (s *situation) isStillApplyingOldWrites() bool {
+	if s.Next == nil {
+		return false
+	}
+	next := s.source.sourceOf(s.Next)
+	return next != nil && next.Node != s.Read.Node && next.Invoked < s.nodes.ReplacedAt(s.holder, s.Write(), s.Read) && s.isAtRisk()
+}
+
+// isNeverShown finds a history that ends without any node returning the write again. That is lag, unless the holder
+// itself lacks the write or was killed, or the nodes have had seconds to catch up:
+//
+//	n1 is killed; read 1 at n2; the end
+func (s *situation) isNeverShown() bool {
+	if s.Next != nil || !s.lacksWriteForCertain() {
+		return false
+	}
+	if s.Read.Node != 0 && s.heldAllLackedWrites() && !s.mayOnlyFollow() {
+		return true
+	}
+	since := s.Missed.Completed
+	if s.isAtRisk() {
+		since = max(since, s.riskFrom)
+	}
+	wasHolderKilled := s.isAtRisk() && s.hasFault(s.holder.Node, s.Write().Invoked, s.Read.Completed, (*recorded.Fault).MayKill)
+	return (wasHolderKilled || s.lacksWriteForSeconds()) && !s.source.wasFreshAfter(since)
+}
+
+// heldAllLackedWrites reports whether the reader is the holder of every acknowledged write that it lacks.
+func (s *situation) heldAllLackedWrites() bool {
+	for write := range s.Acknowledged {
+		if s.nodes.HolderOf(write).Node != s.nodeOf(s.Read) {
+			return false
+		}
+	}
+	return true
+}
+
+// lacksWriteForSeconds reports whether the reader's answers lacked the write for longLag, while no fault held it up. If
+// the history does not name the nodes, the reader may be the next leader, whose state no fault excuses.
+func (s *situation) lacksWriteForSeconds() bool {
+	if s.Read.Node == 0 {
+		return !s.IsBrief()
+	}
+	return min(s.faultFreeLag(&s.Entry, s.First), s.faultFreeLag(&s.Entry, s.Missed)) >= longLag
+}
+
+// lacksWriteForCertain is false if the reads may lack nothing, or came from a cache whose store had the write. A dequeue
+// or a pop shows only the element that it took, and not those that still wait.
+func (s *situation) lacksWriteForCertain() bool {
+	tookElement := s.Read.F != histories.Read && s.Read.F != histories.Txn && s.Read.Result != model.NilDatum
+	return !s.MayBeFresh() && !s.IsOnlyCached && !tookElement
+}
