@@ -119,7 +119,8 @@ func (s storyWriter) addAllStories() {
 
 // introduceNames makes each story say what its names stand for, as in "broker b2".
 func (s storyWriter) introduceNames() {
-	if s.Data != narrate.Leaderships || len(s.v.Episodes)+len(s.v.OtherDivergences) == 0 {
+	isOfKafka := s.Data == narrate.Leaderships && !s.IsOfPolls()
+	if !isOfKafka || len(s.v.Episodes)+len(s.v.OtherDivergences) == 0 {
 		return
 	}
 	nouns := s.Nouns()

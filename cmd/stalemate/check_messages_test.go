@@ -61,8 +61,8 @@ func TestCheckJudgesLogs(t *testing.T) {
 			want    string
 		}{
 			{"exactly-once", exitViolated, "FAIL: message "},
-			{"exactly-once", exitViolated, "a at offset 0 of log 3 was acknowledged and then lost."},
-			{"exactly-once", exitViolated, "An acknowledged message was lost (lost-write)"},
+			{"exactly-once", exitViolated, "a at offset 0 of log 3 was acknowledged, but consumers read past it."},
+			{"exactly-once", exitViolated, "An acknowledged message was not delivered (lost-write)"},
 			{"at-least-once", exitViolated, "b at offset 1 of log 3, and no consumer ever got message"},
 			{"at-most-once", exitViolated, "required and broken: no lost writes"},
 			{"serializable", exitUsage, "serializable is about transactions, and the model log is about messages"},

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/reports/internal/naming"
@@ -80,6 +81,9 @@ func titleOf(f *finding.Finding, v *verdicts.Verdict) string {
 	isUnprovenLoss := f.Proof.Kind == verdicts.KindLost && f.Kind != finding.Loss
 	if isUnprovenLoss && v != nil && subjectOf(v) == verdicts.OfObjects {
 		return "A read lacked a write that was there before"
+	}
+	if f.Proof.Kind == verdicts.KindLostWrite && v != nil && v.Model == checker.Log.String() { // the log may still have it
+		return "An acknowledged message was not delivered"
 	}
 	return f.Proof.Kind.Title()
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/divergence"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/judging/finding"
@@ -124,22 +123,6 @@ func isAboutLoss(f *finding.Finding) bool {
 	return f.Kind == finding.Loss || (f.Incident != nil && f.Incident.Kind == verdicts.EpisodeRolledBack)
 }
 
-// showsReusedOffset reports whether some offset had two messages, which no consumer can cause.
-func (j *Judged) showsReusedOffset() bool {
-	v := j.Verdict
-	return v.AnomalyCounts[verdicts.KindOffsetReused]+v.AnomalyCounts[verdicts.KindInconsistentOffsets] > 0
-}
-
-// fixForSkippedMessage is for a message that consumers read past, while nothing shows that the log dropped it.
-func fixForSkippedMessage(story *divergence.Story) string {
-	const fix = "commit an offset only after its message was handled."
-	isOfOtherGroup := func(fact divergence.Fact) bool { return fact.Role == divergence.PeerRead }
-	if story != nil && slices.ContainsFunc(story.Facts, isOfOtherGroup) {
-		return "The log has the message, so let the group's consumers " + fix
-	}
-	return "The history does not show whether a consumer skipped it or the log dropped it. Read that offset again. If the message is there, " + fix
-}
-
 // fixFor says how to prevent a finding, or else where to look for its cause.
 func (j *Judged) fixFor(f *finding.Finding) string {
 	v := j.Verdict
@@ -148,12 +131,8 @@ func (j *Judged) fixFor(f *finding.Finding) string {
 		return ""
 	case j.systemsAdvice(f) != "":
 		return asSentence(j.systemsAdvice(f))
-	case isAboutLoss(f) && v.Model == checker.MessageQueue.String():
-		return "Store a message before acknowledging it, and delete it only after a consumer has confirmed it."
-	case isAboutLoss(f) && v.Model == checker.Log.String() && !j.showsReusedOffset():
-		return fixForSkippedMessage(story)
 	case isAboutLoss(f):
-		return "Acknowledge a write only once a majority has it on disk, and elect only a leader that has it."
+		return fixForLoss(v, f)
 	case f.Kind == finding.StaleLeader, isAbout(f, verdicts.AboutStaleLeader, verdicts.AboutOverlap):
 		return cmp.Or(known.BySystem[j.System].StaleLeaderFix, "Let a leader answer only while it holds a lease, or after it asked a majority.")
 	case isAbout(f, verdicts.AboutStaleness, verdicts.AboutP99Staleness):
@@ -195,12 +174,26 @@ var adviceByStory = map[divergence.Kind]struct{ usualCauses, fix string }{
 	divergence.SplitBrain:        {"", "Let a node accept a write only after a majority has agreed to it."},
 }
 
+// kindsThatBalancingExplains are the divergences that a client also sees if its requests go to several replicas, each
+// of which only lags.
+var kindsThatBalancingExplains = []divergence.Kind{divergence.WentBack, divergence.Skipped, divergence.OppositeOrders}
+
+const recordTheServer = "record which server answered each request, in the field node."
+
+// namesServerOfWrongRead reports whether a story says which node served a read that it calls wrong.
+func namesServerOfWrongRead(story *divergence.Story) bool {
+	return slices.ContainsFunc(story.Facts, func(fact divergence.Fact) bool { return finding.IsWrong(fact) && fact.Node != "" })
+}
+
 // fixForStory gives the fix for a divergence whose cause is known. Otherwise it says what to look for, and where.
 func fixForStory(f *finding.Finding) string {
 	story := f.Story()
 	a := adviceByStory[story.Kind]
 	if story.ShowedUndurableWrite {
 		return "Let a node show a write only once it is on disk, or accept that an unacknowledged write may vanish after it was read."
+	}
+	if slices.Contains(kindsThatBalancingExplains, story.Kind) && !namesServerOfWrongRead(story) {
+		return "The history does not say who served these reads. Behind a load balancer, they may come from replicas that only lag. To tell, " + recordTheServer
 	}
 	if a.usualCauses == "" || (f.Proof != nil && f.Proof.Cause != "") {
 		return a.fix

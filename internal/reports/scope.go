@@ -92,7 +92,7 @@ func (j *Judged) sourceOf(f *policy.Finding) string {
 
 func (j *Judged) classInWords() string {
 	if j.Final().Class == verdicts.ClassOrderedLag && subjectOf(j.Verdict) == verdicts.OfMessages {
-		return "one order of messages" // consumers always come later than producers, so "lag" would mislead
+		return "" // every healthy log has that class, since consumers come later than producers
 	}
 	if j.Final().Class == verdicts.ClassOrderedLag && breaksStrongerLevel(j.Verdict) {
 		return "not serializable" // write skew, for example, has one order of commits

@@ -42,6 +42,8 @@ func (v *HistoryResult) AdviseOnRoles(advice, resignation string) {
 		case seen[open]: // its remedy must not get the example twice
 		case advice != "" && slices.Contains(aboutRoles, open.Missing):
 			open.Remedy = advice
+		case advice != "" && open.Missing == MissingNode:
+			open.Remedy = Remedy(MissingNode, RecorderOfUser) + "; also " + advice
 		case resignation != "" && open.Missing == MissingRole:
 			open.Remedy += ", with lines like " + resignation
 		}

@@ -159,7 +159,9 @@ func (s *story) isNoteTrue(note string, a *access) bool {
 		return some(s.changes, func(w *access) bool { return s.lacks(a, w) })
 	case "in place of the lost message", "in place of the lost write":
 		return a.version == s.missed.version
-	case "past the lost message":
+	case "acknowledged, but never delivered":
+		return a == s.missed && !some(s.reads, func(r *access) bool { return s.shows(r, a) })
+	case "past that message":
 		return a.version > s.missed.version
 	case "differs", "still differs", "differs at the end":
 		return some(s.facts, func(b *access) bool { return !b.isWrite && b.key == a.key && b.value != a.value })

@@ -75,6 +75,7 @@ var sentences = map[divergence.Kind][]sentence{
 	},
 	divergence.Lost: {
 		says(`{w.change}(?: was acknowledged and then lost)?`, nil),
+		says(`{w.change} was acknowledged, but consumers read past it`, func(b binding) bool { return b.wrong.version > b.w.version }),
 		says(`{r.key} ended at {r.value} instead of {n}`, binding.isTotal),
 		writes(`, but that write was lost`, func(b binding) bool { return b.a == b.missed }),
 		writes(`, but that write was lost: the system's own log lacks it`, func(b binding) bool { return b.a == b.missed && b.isUnlogged(b.a) }),

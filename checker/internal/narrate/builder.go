@@ -185,6 +185,9 @@ func (sb *StoryBuilder) addStepOfCopy(rank words.Rank, read *access, predicate s
 
 // addWriteStep tells a write, followed by a remark that may be empty. It replaces an earlier step of that write.
 func (sb *StoryBuilder) addWriteStep(rank words.Rank, write *access, remark string) {
+	if sb.IsOfPolls() { // nobody sent that write
+		return
+	}
 	subject := words.Node(write.node())
 	predicate := "was sent " + sb.changeName(write)
 	switch {

@@ -112,7 +112,11 @@ func (n *Narrator) isControllerRead(read *access) bool {
 	return namesLeader && n.History.Paths[read.Path] != "" && !n.AsksBroker(read.Operation)
 }
 
-// Nouns says what the names in a history of Leaderships stand for. A node that is both a broker and a
+// IsOfPolls reports whether the history comes from a log of polls of who leads. Its writes were made up, one for each
+// leader that some poll named, and its nodes may belong to any system.
+func (n *Narrator) IsOfPolls() bool { return n.Data == Leaderships && n.History.HasRoleAnswers() }
+
+// Nouns says what the names in a history of Kafka's Leaderships stand for. A node that is both a broker and a
 // controller is called a broker.
 func (n *Narrator) Nouns() words.Nouns {
 	h := n.History

@@ -192,20 +192,39 @@ func (s *storyFinder) findLostMessage() *StoryBuilder {
 			sb := s.newStoryBuilder(divergence.Lost, send, poll)
 			if peer := s.pollOfOtherGroup(send); peer != nil {
 				sb.describeSkipOfGroup(send, poll, peer)
-				return sb
+			} else if poll.version == send.version {
+				sb.describeReplacedMessage(send, poll)
+			} else {
+				sb.describeUndeliveredMessage(send, poll)
 			}
-			sb.describeLoss(send)
-			note := "past the lost message"
-			if poll.version == send.version {
-				note = "in place of the lost message"
-				sb.Story.Summary = sb.replacedMessageText(send, poll)
-			}
-			sb.cite(divergence.WrongRead, poll, note)
-			sb.addStepOfCopy(words.Essential, poll, sb.readPhrase(poll)+", and no consumer ever got message "+sb.History.Label(send.value()))
 			return sb
 		}
 	}
 	return nil
+}
+
+// describeReplacedMessage tells that a consumer found another message at the offset of an acknowledged one.
+func (sb *StoryBuilder) describeReplacedMessage(send, poll *access) {
+	sb.describeLoss(send)
+	sb.Story.Summary = sb.replacedMessageText(send, poll)
+	sb.cite(divergence.WrongRead, poll, "in place of the lost message")
+	sb.addPollWithout(send, poll)
+}
+
+// describeUndeliveredMessage tells that consumers read past a message. It does not call the message lost, since a consumer
+// that skips an offset leaves the same history as a log that drops it.
+func (sb *StoryBuilder) describeUndeliveredMessage(send, poll *access) {
+	sb.Story.Outcome = divergence.Lasted
+	sb.Story.LostChange = sb.changeName(send)
+	sb.Story.Summary = sb.Story.LostChange + " was acknowledged, but consumers read past it"
+	sb.cite(divergence.MissedWrite, send, "acknowledged, but never delivered")
+	sb.cite(divergence.WrongRead, poll, "past that message")
+	sb.addWriteStep(words.Essential, send, "")
+	sb.addPollWithout(send, poll)
+}
+
+func (sb *StoryBuilder) addPollWithout(send, poll *access) {
+	sb.addStepOfCopy(words.Essential, poll, sb.readPhrase(poll)+", and no consumer ever got message "+sb.History.Label(send.value()))
 }
 
 // pollOfOtherGroup returns the poll with which another consumer group got a message, if the send is in one group's copy of
