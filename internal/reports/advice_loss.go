@@ -53,16 +53,11 @@ func showsReusedOffset(v *verdicts.Verdict) bool {
 	return v.AnomalyCounts[verdicts.KindOffsetReused]+v.AnomalyCounts[verdicts.KindInconsistentOffsets] > 0
 }
 
-// nodesInEvidence returns the set of nodes that led, or that served the operations of a finding's story or proof.
+// nodesInEvidence returns the set of nodes that led, or that served the operations of a finding's proof.
 func nodesInEvidence(v *verdicts.Verdict, f *finding.Finding) map[string]bool {
 	nodes := map[string]bool{}
 	for i := range v.Leaders {
 		nodes[v.Leaders[i].Node] = true
-	}
-	if story := f.Story(); story != nil {
-		for _, fact := range story.Facts {
-			nodes[fact.Node] = true
-		}
 	}
 	if f.Proof != nil {
 		for i := range f.Proof.Witness {
