@@ -4,19 +4,11 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
 
-	"github.com/stalemate-io/stalemate/checker/internal/catalog"
-	"github.com/stalemate-io/stalemate/checker/internal/explain"
-	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
-	"github.com/stalemate-io/stalemate/checker/internal/loss"
-	"github.com/stalemate-io/stalemate/checker/internal/narrate"
-	"github.com/stalemate-io/stalemate/checker/internal/ownlog"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/readpath"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/checker/internal/verify"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
@@ -49,7 +41,7 @@ func checkWithoutLog(ctx context.Context, h *histories.History, o Options) (*Ver
 		if err != nil {
 			return nil, err
 		}
-		v.doubtMissingEvidence(h)
+		v.addDoubts(v.missingEvidence(h))
 		return v.verdict(), nil
 	}
 	if len(h.Operations) == 0 && len(h.Groups()) == 0 && len(h.RoleReports()) > 0 {
@@ -72,106 +64,35 @@ func checkUsable(ctx context.Context, h *histories.History, log *histories.Log, 
 	return v, err
 }
 
-// checkInSteps has the steps of a check, in their order. log is the system's own log, or nil.
+// checkInSteps has the steps of a check, in their order. log is the system's own log, or nil. steps.go has the steps.
 func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log, o Options) (*Verdict, error) {
 	ctx, cancel := withTimeLimit(ctx, o)
 	defer cancel()
 	if err := leaders.ErrIfRoleIsAmbiguous(h); err != nil {
 		return nil, err
 	}
-	asRecorded := h.Fork()             // the verifier must not see what the checks infer
-	h = WithInferredTerms(h, o).Fork() // so that all steps share what is derived from its faults
-	if o.Names.RegistersAreLogs {
-		h.MessageKeys = explain.MessageKeys(h)
-	}
-	state := prepare.NewState(h)
-	if log == nil {
-		log = ownlog.LastLists(h)
-		state.HasOnlyLastLists = log != nil
-	}
-	state.HasLog = log != nil
-
-	// 1. Check the levels of each read path, as the clients saw it.
-	v, err := checkSeen(ctx, h, o, state)
-	if err != nil {
-		return nil, err
-	}
-	checked := v.takeCheckedReads()
-
-	// 2. Compare the history with the system's own log, and check it again with the outcomes found there.
-	lost := narrate.Losses{ByLog: state.HasLog}
-	if log != nil {
-		log = ownlog.WithKeyTypesOf(h, log)
-		if v, lost.Writes, err = checkAgainstLog(ctx, v, h, log, o, state); err != nil {
+	for {
+		in := newCheckInput(h, log, o)
+		reads, err := checkReads(ctx, in)
+		if err != nil {
 			return nil, err
 		}
-	}
-	v.takeCheckedReads() // the later steps are about the history as the clients saw it
-	if v.logged != nil {
-		v.logged.takeCheckedReads()
-	}
-	v.warnOfChangedType(h, &o)
-
-	// 3. Find the facts about the whole history, such as lost writes and stuck nodes.
-	d := modelOf(h, v, o)
-	finder := loss.NewFinder(h, d, &o, state)
-	orders, replay, refusal := checked.replayKeys(h, finder)
-	staleInReplay := sync.OnceValue(func() []bool { return markStaleReads(h, replay) })
-	orderFacts := v.orderFacts(h.Paths)
-	facts := analyze(h, d, finder.Find(ctx, orderFacts, loss.Checked{Orders: orders, Stale: checked.stale, IsKeyLinearizable: checked.isKeyLinearizable}, log))
-	if rest := withoutAllowedLosses(h, d, &o, slices.Concat(lost.Writes, facts.Proven.Writes)); rest != nil {
-		rest.Faults = asRecorded.Faults
-		return checkInSteps(ctx, rest, log, o) // which may prove further losses
-	}
-
-	// 4. Apply the requirements to these facts.
-	v.decide(h, facts, &o)
-
-	// 5. Describe outages, failovers and divergences.
-	if !recorded.LacksRealTime(h) {
-		if len(facts.Proven.Writes) > 0 {
-			lost = narrate.Losses{Writes: facts.Proven.Writes, ByLog: facts.Proven.IsByStore}
+		losses := findLosses(ctx, in, reads)
+		// If the user allows lost writes, what counts is the history without them. That may prove further losses.
+		rest := withoutAllowedLosses(in.history, reads.model, &o, slices.Concat(reads.lostByLog, losses.Proven.Writes))
+		if rest == nil {
+			return assembleVerdict(ctx, in, reads, losses), nil
 		}
-		lost.AtNextLeader = lossesAtNextLeader(facts.Misses)
-		v.measureOutages(h, d, finder.FindCutOffWrites(log, v.reportedLosses(), facts.Found))
-		stale := leaders.KnownStaleness{IsStaleInOrder: v.confirmedStaleReads(h, staleInReplay), OnlyInOrder: checked.staleOnlyInOrder(replay)}
-		v.describeHistory(ctx, h, d, &o, state, lost, stale)
+		rest.Faults = in.asRecorded.Faults
+		h = rest
 	}
-	v.completeFacts()
-	if state.HasOnlyLastLists {
-		v.concludeLastLists(&o)
-	}
-
-	// 6. Have the verifier confirm what could give a pass.
-	if state.HasOnlyLastLists { // the checks have inferred this log
-		log = nil
-	}
-	parts := partFinder{
-		h: h, asRecorded: asRecorded, log: log, options: &o, state: state, checked: checked.pathCertificate, isPathLinearizable: orderFacts.IsPathLinearizable,
-	}
-	certificate := lossCertificate{
-		replay: replay, refusal: refusal, log: log, restsOnLog: facts.Evidence.RestsOnLog, checked: checked.pathCertificate,
-		findPart: func() *verify.Replay { return parts.find(ctx) },
-	}
-	if !recorded.LacksRealTime(h) {
-		v.addClaimsOfPaths(checked.claims)
-		v.verifyLosses(asRecorded, certificate, &o)
-		v.verifyOutages(asRecorded, d)
-		v.verifyLeaders(asRecorded, h, d, &o, state, staleInReplay)
-	}
-
-	// 7. Ask whether the history could have failed, and whether all of it was checked.
-	v.Facts.NothingTested = v.whyNothingTested(h, d, &o, state)
-	v.doubtUnansweredFinalReads(h, d)
-	v.doubtMissingEvidence(h)
-	return v.verdict(), nil
 }
 
 // checkSeen judges what clients saw, without any log.
-func checkSeen(ctx context.Context, h *histories.History, o Options, state prepare.State) (*draft, error) {
+func checkSeen(ctx context.Context, h *histories.History, o Options, state prepare.State) (*draft, checkedReads, error) {
 	v, err := checkOnce(ctx, h, &o, state)
 	if err != nil {
-		return nil, err
+		return nil, checkedReads{}, err
 	}
 	if recorded.LacksRealTime(h) {
 		v = v.withoutRealTime(h)
@@ -180,7 +101,7 @@ func checkSeen(ctx context.Context, h *histories.History, o Options, state prepa
 		gatherEpisodes(h, v)
 		v.addHints(ctx, h, o, state)
 	}
-	return v, nil
+	return v, v.takeCheckedReads(), nil
 }
 
 // checkOnce judges a history with exactly the given options.
@@ -219,31 +140,4 @@ func finishVerdict(c *prepare.Input, v *draft) (*draft, error) {
 		v.ReadPaths = readpath.Answered(c)
 	}
 	return v, nil
-}
-
-// describeHistory adds the failovers, the stories of divergences and the dead ends. lost has the writes that are known to be lost.
-func (v *draft) describeHistory(ctx context.Context, h *histories.History, d *catalog.Descriptor, o *Options, state prepare.State, lost narrate.Losses, stale leaders.KnownStaleness) {
-	// Failovers and stories only explain the verdict, so a panic in them does not cost its levels.
-	if panicText := findings.Safely(func() { v.setFailovers(h, d, state.TimelineOf(h, d, o), stale) }); panicText != "" {
-		v.reportInternalError("the failovers are not shown: " + panicText)
-	}
-	if d.ValuesAreLeaders {
-		v.warnOfDeposedController(h)
-	}
-	// v.Leaders has only the terms of the cluster's leaders, so any other term is of a single key.
-	v.KeysHaveLeaders = len(h.Terms()) > len(v.Leaders)
-	v.KeyNames = o.Names.Keys
-	for key := range h.MessageKeys {
-		v.MessageKeys = append(v.MessageKeys, h.KeyLabel(h.Keys[key]))
-	}
-	slices.Sort(v.MessageKeys)
-	if panicText := findings.Safely(func() { v.addDivergenceStories(h, d, o, state, lost) }); panicText != "" {
-		v.reportInternalError("some divergences are not told: " + panicText)
-	}
-	// A user's model may panic on a result that no operation had, which is no bug of ours.
-	if panicText := findings.Safely(func() { v.addDeadEnds(ctx, h, d, o) }); panicText != "" && !d.IsUserDefined {
-		v.reportInternalError("the longest valid order is not shown: " + panicText)
-	}
-	v.Incident = v.IncidentBy(nil)
-	v.warnOfUnknownNodes(h)
 }

@@ -22,51 +22,22 @@ import (
 // This file adds to a verdict what only the whole history shows, such as lost writes or a node that never caught up.
 // It finds the facts first, and applies the user's requirements last:
 //
-//	history, model, lost writes ─► analyze ─► analysis ─► decide(options) ─► the draft of the verdict
+//	history, model ─► package loss ─► loss.Found ─► decide(options) ─► the draft of the verdict
 //
-// Package loss has already found the lost writes. analyze receives no options, so the analysis does not depend on what
-// is required. decide then leaves out the facts on paths that are not selected, and the anomalies that are allowed.
+// Package loss receives no promise, so its facts do not depend on what is required. decide then leaves out the facts on
+// paths that are not selected, and the anomalies that are allowed.
 //
 // Most facts concern the level ordered lag, which allows stale reads if one order explains them all and every node catches
 // up in the end. To limit ordered lag on a read path (limitOrderedLag) means that the level no longer holds there: it is
 // violated if there is a proof, and otherwise undecided.
 
-// analysis has the facts about a whole history. Its lists are complete, whereas a verdict's lists are cut short.
-type analysis struct {
-	loss.Found
-	// silentReads is indexed like History.Paths. For a silent path, on which no read succeeded, it counts the reads that
-	// were tried.
-	silentReads []int
-	// doubts say why the history shows less than it seems to, whatever is required.
-	doubts []verdicts.Note
-}
-
-// analyze adds the silent paths and the doubts to what package loss has found.
-func analyze(h *histories.History, d *catalog.Descriptor, losses loss.Found) analysis {
-	a := analysis{Found: losses, silentReads: readpath.ReadsOfSilentPaths(h, d)}
-	if recorded.LacksRealTime(h) { // the doubts compare the times of operations
-		return a
-	}
-	if !recorded.Settled(h) {
-		a.doubts = append(a.doubts, verdicts.Note{Code: verdicts.CodeUnsettled, Text: "the system had not settled before the final reads"})
-	}
-	// In the model Leadership, clients read from every node at the end. A node that does not answer then
-	// may hide a wrong state.
-	if final := recorded.FinalReads(h); final != histories.Open && d.ValuesAreLeaders {
-		for _, why := range readpath.NodesWithoutFinalAnswer(h, final) {
-			a.doubts = append(a.doubts, verdicts.Note{Code: verdicts.CodeNoFinalAnswer, Text: why})
-		}
-	}
-	return a
-}
-
-// decide completes v, which has the levels of each path, from the analysis of the whole history and the
+// decide completes v, which has the levels of each path, from the facts about the whole history and the
 // requirements in o. A fact changes a level, and not directly the answer to a promise. So a policy,
 // which reads the levels, comes to the same answer as the promise does. The exception is a silent path: it has no
 // levels, so decideSilentPaths lists it in Facts.UntestedPromises.
 //
 // The order of the steps matters, since later ones read what earlier ones have set. It is also the order of the warnings.
-func (v *draft) decide(h *histories.History, a analysis, o *Options) {
+func (v *draft) decide(h *histories.History, d *catalog.Descriptor, a loss.Found, o *Options) {
 	v.Facts = verdicts.Facts{UnexplainedMisses: len(a.Misses.Unexplained), HasUncheckedWork: hasUncheckedWork(h)}
 
 	// 1. The facts that can violate ordered lag.
@@ -90,13 +61,8 @@ func (v *draft) decide(h *histories.History, a analysis, o *Options) {
 	}
 	v.decideBehind(h, a.Misses.Behind, o)
 	v.addLastingLags(h, a.LastingLags, o)
-	v.decideSilentPaths(h, a.silentReads, o)
+	v.decideSilentPaths(h, readpath.ReadsOfSilentPaths(h, d), o)
 	v.addProofOfLostAppend(h, a.Misses.Lost, o)
-
-	// 4. The doubts, which change no fact.
-	for _, doubt := range a.doubts {
-		v.Doubt(doubt.Code, doubt.Text)
-	}
 }
 
 // decideDualLeader limits ordered lag on every path if two leaders of one epoch acknowledged writes. Nothing orders the

@@ -19,11 +19,12 @@
 // packages below internal, each of which answers the one question that its comment names. The types of the result
 // are in the module's package internal/verdicts, and aliases.go names those that users need.
 //
-//	check.go              the steps of a check, in the function checkInSteps
+//	check.go, steps.go    the steps of a check, in the function checkInSteps
 //	draft.go              the result while the check is under way
 //	paths*.go, with_log.go   which checks are run: for each read path, and with the system's own log
 //	conclude.go           the only file that sets the class and the answer of a result
 //	decide.go             applies the requirements to the facts about the whole history
+//	doubts.go             why the history shows less than it seems to
 //	reason.go, warnings*.go, ignored_input.go, divergences*.go   put the result into words
 //
 // # Staleness without versions
@@ -45,8 +46,7 @@
 //
 // A lost element of a list violates every level. A write that the next leader lacks violates ordered lag.
 // An element of a set that is missing after the event final-reads violates ordered lag. If it is
-// missing in the last read of a history without that event, it may only be late, and ordered lag is
-// undecided.
+// missing in the last read of a history without that event, it may only be late, as any other write.
 //
 // # Episodes and witnesses
 //

@@ -20,7 +20,7 @@ import (
 // becomes an Episode, and a vacancy (a time without a leader) becomes an Outage.
 //
 // The verdict is about no consistency level, so its Promise is None. A doubt (Verdict.Doubt) is a
-// warning that also turns a pass into undecided.
+// warning that also withholds a pass.
 
 // minListedVacancy is the shortest time without a leader that a verdict lists.
 const minListedVacancy = int64(100 * time.Millisecond)

@@ -12,34 +12,40 @@ import (
 	"github.com/stalemate-io/stalemate/internal/words"
 )
 
-// measureOutages sets v.Outages and v.LongestOutage, if all operations of h have times. cutOff has
-// the writes that a cut-off node acknowledged. Such a write does not end an outage if it was lost.
-//
-// If few requests succeeded even without faults, the history shows little. v then gets the doubt
-// CodeStarved, which turns a pass into undecided.
-func (v *draft) measureOutages(h *histories.History, d *catalog.Descriptor, cutOff loss.CutOffWrites) {
+// measuredOutages is the zero value unless all operations of a history have times.
+type measuredOutages struct {
+	all     []verdicts.Outage
+	longest *verdicts.LongestOutage
+	// doubts is set if few requests succeeded even without faults, so that the history shows little.
+	doubts []verdicts.Note
+}
+
+// measureOutages finds the periods in which no request succeeded. cutOff has the writes that a cut-off node
+// acknowledged. Such a write does not end an outage if it was lost.
+func measureOutages(h *histories.History, d *catalog.Descriptor, cutOff loss.CutOffWrites) (m measuredOutages) {
 	cluster := outage.Cluster{History: h, Roles: d.RolesIn(h), ValuesAreLeaders: d.ValuesAreLeaders, HasBrokers: d.ValuesAreLeaders || d.Subject == verdicts.OfMessages}
 	found, timed := cluster.Measure(cutOff.Lost)
 	if !timed {
-		return
+		return m
 	}
-	v.Outages = []verdicts.Outage{}
+	m.all = []verdicts.Outage{}
 	for _, p := range found.Periods {
-		v.Outages = append(v.Outages, outageOf(&p))
+		m.all = append(m.all, outageOf(&p))
 	}
-	slices.SortStableFunc(v.Outages, func(a, b verdicts.Outage) int { return cmp.Compare(*a.FromMS, *b.FromMS) })
-	v.LongestOutage = &verdicts.LongestOutage{MS: words.MS(found.Longest), MostMS: words.MS(found.LongestPossible)}
+	slices.SortStableFunc(m.all, func(a, b verdicts.Outage) int { return cmp.Compare(*a.FromMS, *b.FromMS) })
+	m.longest = &verdicts.LongestOutage{MS: words.MS(found.Longest), MostMS: words.MS(found.LongestPossible)}
 	// The upper bound must also allow for the writes that are only possibly lost. MaybeLost has these
 	// writes in addition to the lost ones.
 	if len(cutOff.MaybeLost) > len(cutOff.Lost) {
-		if possible := words.MS(cluster.LongestPossibleOfWrites(cutOff.MaybeLost)); possible > v.LongestOutage.MostMS {
-			v.LongestOutage.MostMS = possible
-			v.LongestOutage.IfWritesLost = true
+		if possible := words.MS(cluster.LongestPossibleOfWrites(cutOff.MaybeLost)); possible > m.longest.MostMS {
+			m.longest.MostMS = possible
+			m.longest.IfWritesLost = true
 		}
 	}
 	if found.Starved != "" {
-		v.Doubt(verdicts.CodeStarved, found.Starved)
+		m.doubts = []verdicts.Note{{Code: verdicts.CodeStarved, Text: found.Starved}}
 	}
+	return m
 }
 
 func outageOf(p *outage.Period) verdicts.Outage {

@@ -11,19 +11,21 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// doubtUnansweredFinalReads withholds a pass if a history announces final reads, and they do not show the final state:
+// unansweredFinalReads returns a doubt if a history announces final reads, and they do not show the final state:
 //
 //	write 1; read 1; write 2; final-reads; read (timeout)
 //
 // The write of 2 may be gone, which is what these reads were to find out. One answer for each key is enough, since
 // some nodes may be down for good. A history that announces no final reads is judged by the reads that it has.
-func (v *draft) doubtUnansweredFinalReads(h *histories.History, d *catalog.Descriptor) {
+func unansweredFinalReads(h *histories.History, d *catalog.Descriptor) []verdicts.Note {
 	final := recorded.FinalReads(h)
-	// Polls of leaders need an answer from every node, which analyze checks.
+	// Polls of leaders need an answer from every node, which doubtsAboutEnd checks.
 	if final == histories.Open || d.ValuesAreLeaders {
-		return
+		return nil
 	}
-	const advice = ", so the last writes may be lost; repeat the final reads until they succeed"
+	doubt := func(what string) []verdicts.Note {
+		return []verdicts.Note{{Code: verdicts.CodeNoFinalAnswer, Text: what + ", so the last writes may be lost; repeat the final reads until they succeed"}}
+	}
 	roles := d.RolesIn(h)
 	finalOps := recorded.InvokedAfter(h, final)
 	// A dequeue that fails has found its queue empty, so only plain reads can go unanswered.
@@ -33,9 +35,9 @@ func (v *draft) doubtUnansweredFinalReads(h *histories.History, d *catalog.Descr
 	isAnswer := func(op histories.Operation) bool { return op.IsAnswered() && roles.Observes(&op) }
 	if !slices.ContainsFunc(finalOps, isAnswer) {
 		if slices.ContainsFunc(h.Operations, isPlainRead) {
-			v.Doubt(verdicts.CodeNoFinalAnswer, "no final read was answered"+advice)
+			return doubt("no final read was answered")
 		}
-		return
+		return nil
 	}
 	isAnswered := map[histories.Value]bool{}
 	var tried []histories.Value
@@ -53,8 +55,9 @@ func (v *draft) doubtUnansweredFinalReads(h *histories.History, d *catalog.Descr
 	}
 	unanswered := slices.DeleteFunc(tried, func(key histories.Value) bool { return isAnswered[key] })
 	if len(unanswered) > 0 {
-		v.Doubt(verdicts.CodeNoFinalAnswer, fmt.Sprintf("no final read was answered for %s, such as %s", english.Count(len(unanswered), "key"), h.KeyLabel(unanswered[0]))+advice)
+		return doubt(fmt.Sprintf("no final read was answered for %s, such as %s", english.Count(len(unanswered), "key"), h.KeyLabel(unanswered[0])))
 	}
+	return nil
 }
 
 // keysOfOperation returns the key of an operation, or the keys in the steps of a transaction.

@@ -50,7 +50,7 @@ func checkAgainstLog(ctx context.Context, seen *draft, h *histories.History, log
 		Anomalies: append([]Anomaly{}, contradictions...), AnomalyCounts: counts,
 	}
 	if r.Changed() {
-		j, err := checkSeen(ctx, r.History, o, state)
+		j, _, err := checkSeen(ctx, r.History, o, state)
 		switch {
 		case errors.Is(err, ErrNothingChecked): // every write was lost, or never happened
 		case err != nil:
@@ -67,7 +67,7 @@ func checkAgainstLog(ctx context.Context, seen *draft, h *histories.History, log
 // path separately: lost writes contradict everything after them, and would make every
 // path look divergent. The result is never better than seen, the verdict with them.
 func besidesLost(ctx context.Context, seen *draft, h *histories.History, lost []int32, o Options, state prepare.State) (*draft, error) {
-	v, err := checkSeen(ctx, recorded.Without(h, lost), o, state)
+	v, _, err := checkSeen(ctx, recorded.Without(h, lost), o, state)
 	if errors.Is(err, ErrNothingChecked) {
 		return seen, nil
 	}

@@ -19,6 +19,15 @@ func TestAResultUsesOnlyWordsThatFitItsLog(t *testing.T) {
 			flags: "--require none --fail-on stale-leader", code: exitUndecided,
 			says: "give each operation the field node; also give each answer its role", avoids: []string{"resigns", "earliest"},
 		},
+		"an element that still waits in a queue": {
+			log: `{"client":1,"op":"enqueue","value":1,"start_ms":10,"end_ms":14,"server":"a","role":"leader","term":1}
+{"client":1,"op":"enqueue","value":2,"start_ms":20,"end_ms":24,"server":"a","role":"leader","term":1}
+{"client":2,"op":"dequeue","value":1,"start_ms":30,"end_ms":34,"server":"a","role":"leader","term":1}
+{"client":1,"op":"enqueue","value":3,"start_ms":3000,"end_ms":3004,"server":"b","role":"leader","term":2}
+{"client":2,"op":"dequeue","value":1,"start_ms":3100,"end_ms":3104,"server":"b","role":"leader","term":2}
+{"client":2,"op":"dequeue","value":2,"start_ms":3200,"end_ms":3204,"server":"b","role":"leader","term":2}`,
+			code: exitViolated, says: "dequeued more often than enqueued", avoids: []string{"to be lost"},
+		},
 		"polls of who leads": {
 			log: `{"ts_ms":1000,"node":"db3","leader":"db1","term":1}
 {"ts_ms":2000,"node":"db3","leader":"db2","term":2}

@@ -64,7 +64,7 @@ func TestCheckJudgesLogs(t *testing.T) {
 			{"exactly-once", exitViolated, "a at offset 0 of log 3 was acknowledged, but consumers read past it."},
 			{"exactly-once", exitViolated, "An acknowledged message was not delivered (lost-write)"},
 			{"at-least-once", exitViolated, "b at offset 1 of log 3, and no consumer ever got message"},
-			{"at-most-once", exitViolated, "required and broken: no lost writes"},
+			{"at-most-once", exitHolds, "required and held: at-most-once"},
 			{"serializable", exitUsage, "serializable is about transactions, and the model log is about messages"},
 		} {
 			out, code := stalemate(t, converted, "check", "-", "--require", c.require)

@@ -113,7 +113,7 @@ func TestSchemasDescribeStoredVerdicts(t *testing.T) {
 		if strings.Contains(text, `"observers":`) {
 			ofLogs.requireDescribed(t, path, text)
 		} else {
-			ofHistories.requireDescribed(t, path, text)
+			ofHistories.requireDescribed(t, path, todaysName(text))
 		}
 		return nil
 	})

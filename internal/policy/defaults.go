@@ -75,7 +75,7 @@ func (j *judge) checkMetadata(v *verdicts.Verdict) []Finding {
 
 // checkLosses returns a finding if an acknowledged write is lost, or is suspected to be.
 func (j *judge) checkLosses(v *verdicts.Verdict) []Finding {
-	decisions := xslices.ConvertAll(j.requiredLevels(), v.JudgeLossUnder)
+	decisions := xslices.ConvertAll(slices.DeleteFunc(j.requiredLevels(), j.allowsLoss), v.JudgeLossUnder)
 	withStatus := func(status verdicts.LossStatus) verdicts.LossDecision {
 		return xslices.Find(decisions, func(d verdicts.LossDecision) bool { return d.Status == status })
 	}
@@ -89,6 +89,13 @@ func (j *judge) checkLosses(v *verdicts.Verdict) []Finding {
 	}
 	f.Excused = j.excuseForLoss(v)
 	return []Finding{f}
+}
+
+// allowsLoss reports whether the user has accepted lost messages by requiring a level. What a built-in system promises by
+// itself accepts nothing.
+func (j *judge) allowsLoss(level verdicts.Level) bool {
+	isChosenByUser := func(f Finding) bool { return f.Level == level && f.From != Promise }
+	return level == verdicts.AtMostOnce && slices.ContainsFunc(j.ruling.Findings, isChosenByUser)
 }
 
 // excuseForLoss returns why the lost writes of v are allowed, or "". They are if the user allows LostWrites, or else

@@ -40,7 +40,7 @@ const (
 	CodeNoFinalAnswer Code = "no-final-answer"
 	// CodePromiseUntested means that a path has a requirement, and that all of its reads failed.
 	CodePromiseUntested Code = "promise-untested"
-	// CodeMaybeLost means that the reads look like a lost write, although lag could explain them.
+	// CodeMaybeLost means that the reads look like a lost write, but do not prove one.
 	CodeMaybeLost Code = "maybe-lost"
 	// CodeBoundUndecided means that it is not known whether the limit on staleness was kept.
 	CodeBoundUndecided Code = "bound-undecided"

@@ -33,7 +33,7 @@ type LossStatus string
 const (
 	// LossProven means that an acknowledged write is gone.
 	LossProven LossStatus = "proven"
-	// LossSuspected means that the reads look like a loss, although lag could explain them too. A pass then has
+	// LossSuspected means that there is a sign of a loss which lag does not explain, but no proof. A pass then has
 	// the warning CodeMaybeLost.
 	LossSuspected LossStatus = "suspected"
 	// LossUnknown means that the history cannot rule out a loss.

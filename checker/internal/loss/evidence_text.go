@@ -15,7 +15,7 @@ import (
 
 const (
 	finalReadsAdvice = "to tell, record the event final-reads, and read again after it"
-	overwriteAdvice  = "to tell, record the version of each write, or test with a set, in which no write overwrites another"
+	overwriteAdvice  = "to tell, read each key from the new leader before it is written again"
 )
 
 // lossRemedy returns what the user can record to decide whether writes were lost, or "".

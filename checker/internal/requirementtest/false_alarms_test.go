@@ -12,12 +12,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// These limit the healthy stores that do not pass if only ordered lag is required. A history without roles and final
-// reads may end right after a failover, and then rightly leaves a loss suspected.
-const (
-	maxFalseAlarmPercent             = 2
-	maxAlarmPercentWithoutFinalReads = 10
-)
+// maxFalseAlarmsPerMille limits the healthy stores that do not pass if only ordered lag is required.
+const maxFalseAlarmsPerMille = 5
 
 // alarmOf returns why a verdict does not pass under ordered lag without any further flag, or "" if it passes.
 func alarmOf(v *checker.Verdict) string {
@@ -46,11 +42,11 @@ func (f *falseAlarms) add(v *checker.Verdict, history fmt.Stringer) {
 	}
 }
 
-func (f *falseAlarms) requireAtMost(t *testing.T, percent int) {
+func (f *falseAlarms) requireFew(t *testing.T) {
 	t.Helper()
 	t.Logf("%d of %d healthy stores do not pass", f.count, f.checked)
-	if f.checked == 0 || 100*(f.count-1) > percent*f.checked { // a small sample may have one more
-		t.Errorf("more than %d %% of the healthy stores do not pass", percent)
+	if f.checked == 0 || 1000*(f.count-2) > maxFalseAlarmsPerMille*f.checked { // a small sample may have two more
+		t.Errorf("more than %d in 1000 healthy stores do not pass", maxFalseAlarmsPerMille)
 		f.byKind.logCounts(t)
 	}
 }
@@ -70,7 +66,7 @@ func TestHealthyStoresRaiseFewAlarms(t *testing.T) {
 				alarms.add(c.verdict, c)
 			}
 		}
-		alarms.requireAtMost(t, maxFalseAlarmPercent)
+		alarms.requireFew(t)
 	})
 	t.Run("any evidence", func(t *testing.T) {
 		alarms := falseAlarms{byKind: failures{}}
@@ -81,7 +77,7 @@ func TestHealthyStoresRaiseFewAlarms(t *testing.T) {
 				alarms.add(c.verdict, c)
 			}
 		}
-		alarms.requireAtMost(t, maxAlarmPercentWithoutFinalReads)
+		alarms.requireFew(t)
 	})
 	t.Run("with a failover", func(t *testing.T) {
 		alarms := falseAlarms{byKind: failures{}}
@@ -90,7 +86,7 @@ func TestHealthyStoresRaiseFewAlarms(t *testing.T) {
 				alarms.add(r.checkOrderedLag(t), r)
 			}
 		}
-		alarms.requireAtMost(t, maxFalseAlarmPercent)
+		alarms.requireFew(t)
 	})
 	t.Run("steady lag and five values", func(t *testing.T) {
 		alarms := falseAlarms{byKind: failures{}}
@@ -98,7 +94,7 @@ func TestHealthyStoresRaiseFewAlarms(t *testing.T) {
 			r := simulateSteadyLag(seed)
 			alarms.add(r.checkOrderedLag(t), r)
 		}
-		alarms.requireAtMost(t, maxFalseAlarmPercent)
+		alarms.requireFew(t)
 	})
 }
 

@@ -306,7 +306,7 @@ func TestAVerdictOfALaterVersionIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, body, _ := serveStore(t, store).get("/")
-	inOrder(t, body, "unreadable", "expected a verdict of format 2 or lower, found 99")
+	inOrder(t, body, "unreadable", "expected a verdict of format 3 or lower, found 99")
 }
 
 func TestTheListShowsWhichRunsHadADeposedLeader(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/text/functions"
 )
 
 // growingReads lists the stale reads of a set, a list, a counter or any other object whose state keeps a
@@ -75,7 +76,9 @@ func (a *accountant) opaqueReads(key written.Key) *growingReads {
 		reads := map[written.Key][]written.Entry{}
 		for i := range a.History.Operations {
 			op := &a.History.Operations[i]
-			if op.Outcome == histories.Happened && a.Roles.Reads(op) && a.Index.IsInformative(op) {
+			// A dequeue does not show which other elements still wait in the queue.
+			showsState := a.Roles.Reads(op) && !functions.Named(a.History.Functions[op.F]).Changes()
+			if op.Outcome == histories.Happened && showsState && a.Index.IsInformative(op) {
 				reads[written.Key(op.Key)] = append(reads[written.Key(op.Key)], written.Entry{Operation: op, Datum: op.Result})
 			}
 		}

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
-	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
@@ -104,9 +103,5 @@ func (s *situation) lacksWriteForSeconds() bool {
 	return min(s.faultFreeLag(&s.Entry, s.First), s.faultFreeLag(&s.Entry, s.Missed)) >= longLag
 }
 
-// lacksWriteForCertain is false if the reads may lack nothing, or came from a cache whose store had the write. A dequeue
-// or a pop shows only the element that it took, and not those that still wait.
-func (s *situation) lacksWriteForCertain() bool {
-	tookElement := s.Read.F != histories.Read && s.Read.F != histories.Txn && s.Read.Result != model.NilDatum
-	return !s.MayBeFresh() && !s.IsOnlyCached && !tookElement
-}
+// lacksWriteForCertain is false if the reads may lack nothing, or came from a cache whose store had the write.
+func (s *situation) lacksWriteForCertain() bool { return !s.MayBeFresh() && !s.IsOnlyCached }
