@@ -32,6 +32,10 @@ func TestOneAnswerFollowsFromFactsDoubtsAndRequirements(t *testing.T) {
 			story: "0s b leads; 1s b write x 1; 2s b read x 1 path=get; " + fork,
 			flags: "--require ordered-lag --allow fork:watch", code: exitHolds, says: "verdict ordered lag, apart from what is allowed", avoids: "divergent",
 		},
+		"the next leader had lacked the write for a minute": {
+			story: cutOff + "3s b read x 1; 62s b read x 1; 64s b leads; 65s b write x 3; 66s b read x 3",
+			flags: "--require ordered-lag", code: exitUndecided, says: "appears to be lost",
+		},
 		"a fork that is not allowed": {
 			story: "0s b leads; 1s b write x 1; 2s b read x 1 path=get; " + fork,
 			flags: "--require ordered-lag --allow fork:get", code: exitViolated, says: "verdict divergent",

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
+	"github.com/stalemate-io/stalemate/internal/reports"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
@@ -50,9 +51,10 @@ func TestWhatFollowsAnEmptiedTmpfsIsNotBlamedOnTheSystem(t *testing.T) {
 		if v.Answer() != test.want || v.Warns(verdicts.CodeTmpfsEmptied) != test.warned {
 			t.Errorf("%s: %s, with the warnings %q", test.name, v.Answer(), v.Warnings())
 		}
-		blamed := len(v.Anomalies) + len(v.Tested.Crashes) + len(v.Tested.NotRestarted) + len(v.WeakestBroken)
-		if test.want == verdicts.Undecided && (blamed > 0 || !strings.Contains(v.Reason, "tmpfs /data of n1")) {
-			t.Errorf("%s: %+v", test.name, v)
+		opening := reports.ByPromises("run", v).Opening()
+		blamesSystem := opening.Result != "UNDECIDED" || opening.Proof != nil || len(opening.OtherFindings) > 0
+		if test.want == verdicts.Undecided && (blamesSystem || !strings.Contains(opening.Finding, "tmpfs /data of n1")) {
+			t.Errorf("%s: %+v", test.name, opening)
 		}
 	}
 }

@@ -19,7 +19,7 @@ func TestTroubleThatNeverHappensIsUndecided(t *testing.T) {
 	x.Store, x.Trouble, x.Seed, x.Load, x.Engine = runtest.Store(t), "cut-off-leader", 7, 4*time.Second, verdicts.EnginePorcupine
 	r, err := Run(t.Context(), x, Watch{})
 	must(t, err)
-	if v := r.Verdict; v.Answer() != verdicts.Undecided || !strings.Contains(v.Reason, "no fault was injected") || v.Engine != x.Engine {
+	if v := r.Verdict; v.Answer() != verdicts.Undecided || !strings.Contains(v.Final.Reason, "no fault was injected") || v.Engine != x.Engine {
 		t.Errorf("%s by %s: %s", v.Answer(), v.Engine, v.Reason)
 	}
 }

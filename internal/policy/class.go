@@ -52,10 +52,16 @@ func (r *Ruling) classOfReads(v *verdicts.Verdict) verdicts.Class {
 }
 
 // ClassOf returns the class of the reads that a finding on a level is about. Divergent reads count as ordered lag if
-// they keep that level apart from the allowed anomalies.
+// they keep that level apart from the allowed anomalies. So does a group of paths that has only the anomalies which
+// are allowed on one of them.
 func (r *Ruling) ClassOf(f *Finding) verdicts.Class {
 	excusesDivergence := func(other Finding) bool {
-		return other.Path == f.Path && other.Excused != "" && other.Level.Implies(verdicts.OrderedLag)
+		if other.Excused == "" || !other.Level.Implies(verdicts.OrderedLag) {
+			return false
+		}
+		isOtherKind := func(kind verdicts.Kind) bool { return !slices.Contains(other.Kinds, kind) }
+		isMember := slices.Contains(f.Reads.ReadPaths, other.Path)
+		return other.Path == f.Path || (isMember && !slices.ContainsFunc(Breaking(verdicts.OrderedLag, f.Reads), isOtherKind))
 	}
 	if f.Reads.Class == verdicts.ClassDivergent && slices.ContainsFunc(r.Findings, excusesDivergence) {
 		return verdicts.ClassOrderedLag

@@ -19,7 +19,7 @@ func TestWhatMayStillArriveStopsNoRun(t *testing.T) {
 	for promise, want := range map[verdicts.Level]bool{verdicts.OrderedLag: false, verdicts.Linearizable: true} {
 		v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Set, Promise: promise})
 		must(t, err)
-		if isFinal(&v.PathResult) != want || v.AnomalyCounts[verdicts.KindLost] == 0 {
+		if isFinal(&v.PathResult) != want {
 			t.Errorf("%s: final: %v, %v", promise, isFinal(&v.PathResult), v.AnomalyCounts)
 		}
 	}

@@ -54,6 +54,7 @@ var rules = []rule{
 	{"only a cache lacks the write", Kept, (*situation).isOnlyMissingFromCache},
 	{"the reader took the write back", Abandoned, (*situation).wasTakenBack},
 	{"a leader lacks the write", Abandoned, (*situation).isLackedByLeader},
+	{"the next leader lacked the write for too long", Abandoned, (*situation).isLackedBeyondLag},
 	{"no node returns the write again", Unseen, (*situation).isNeverShown},
 }
 

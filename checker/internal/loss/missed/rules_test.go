@@ -152,6 +152,7 @@ func TestASuspicionNeedsASignThatLagCannotExplain(t *testing.T) {
 		cutOff + "4s b leads; 5s c read x 1":                                                   Unexplained,
 		cutOff + "3s stop-isolate a; 4s b leads; 5s c read x 1; 15s c read x 1":                Unseen,
 		begun + "2.1s start-kill a; 3s c read x 1":                                             Unseen,
+		begun + "2.05s a read x 2; 2.1s start-kill a; 3s c read x 1":                           Unseen,
 		begun + "3s a read x 1": Unseen,
 		// The new leader is still applying what it has inherited.
 		cutOff + "2.5s a write x 3 info; 4s b leads; 5s b read x 1; 6s b read x 3; 7s b write x 4": Kept,

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
@@ -25,18 +24,27 @@ func (s *situation) isLackedByLeader() bool {
 	return (lacksOthersWrite || s.WritesOn) && !s.isStillApplyingOldWrites()
 }
 
+// isLackedBeyondLag finds a reader that leads later, and until then lacked the write for longer than any node may lag.
+func (s *situation) isLackedBeyondLag() bool {
+	isTooLong := s.MaxLag > 0 && s.lag() >= int64(s.MaxLag)
+	hadOwnFault := func() bool { return s.hasFault(s.nodeOf(s.Read), s.Write().Invoked, s.Read.Completed, isAnyFault) }
+	return s.Reader == leaders.TakesOverLater && isTooLong && s.lacksWriteForCertain() && !hadOwnFault()
+}
+
 // mayOnlyFollow reports whether a reader that has acknowledged writes may still be a follower. Unless the history names
 // leaders, it may have forwarded them, have been replaced since, or lead only other keys.
 func (s *situation) mayOnlyFollow() bool {
 	if s.History.RoleAnswerOf(s.Read).Role == histories.FollowerRole {
 		return true
 	}
-	if s.nodes.NamesLeaders() {
-		return false
-	}
 	last := s.Write()
 	for write := range s.Acknowledged {
 		last = write
+	}
+	if s.nodes.NamesLeaders() {
+		// A sum does not show which additions it lacks, and they may all be those of the reader's successor.
+		holder := s.nodes.HolderOf(last)
+		return s.Kind == written.Counters && holder.Node != s.nodeOf(s.Read) && !s.nodes.HasLedAfter(holder, s.Read)
 	}
 	if last.Node == s.Read.Node {
 		isOtherNode := func(write written.Entry) bool { return write.Node != s.Read.Node }
@@ -76,11 +84,13 @@ func (s *situation) isNeverShown() bool {
 	if s.Read.Node != 0 && s.heldAllLackedWrites() && !s.mayOnlyFollow() {
 		return true
 	}
+	// A fresh read from before the holder's last fault shows nothing about what became of the write.
 	since := s.Missed.Completed
-	if s.isAtRisk() {
-		since = max(since, s.riskFrom)
+	wasHolderKilled := false
+	for f := range s.faultsOn(s.holder.Node, s.Write().Invoked, s.Read.Completed) {
+		since = max(since, f.Start)
+		wasHolderKilled = wasHolderKilled || (f.MayKill() && s.isAtRisk())
 	}
-	wasHolderKilled := s.isAtRisk() && s.hasFault(s.holder.Node, s.Write().Invoked, s.Read.Completed, (*recorded.Fault).MayKill)
 	return (wasHolderKilled || s.lacksWriteForSeconds()) && !s.source.wasFreshAfter(since)
 }
 
@@ -97,6 +107,9 @@ func (s *situation) heldAllLackedWrites() bool {
 // lacksWriteForSeconds reports whether the reader's answers lacked the write for longLag, while no fault held it up. If
 // the history does not name the nodes, the reader may be the next leader, whose state no fault excuses.
 func (s *situation) lacksWriteForSeconds() bool {
+	if s.Read.Call == histories.UnknownTime { // nothing overwrites an element, so it may have been missing for any time
+		return s.hasElements()
+	}
 	if s.Read.Node == 0 {
 		return !s.IsBrief()
 	}
