@@ -44,7 +44,8 @@ func (s *situation) mayOnlyFollow() bool {
 	if s.nodes.NamesLeaders() {
 		// A sum does not show which additions it lacks, and they may all be those of the reader's successor.
 		holder := s.nodes.HolderOf(last)
-		return s.Kind == written.Counters && holder.Node != s.nodeOf(s.Read) && !s.nodes.HasLedAfter(holder, s.Read)
+		isLaterLeader := holder.Node != s.nodeOf(s.Read) && !s.nodes.HasSameHolder(s.holder, s.Write(), last)
+		return s.Kind == written.Counters && isLaterLeader && !s.nodes.HasLedAfter(holder, s.Read)
 	}
 	if last.Node == s.Read.Node {
 		isOtherNode := func(write written.Entry) bool { return write.Node != s.Read.Node }
