@@ -34,7 +34,8 @@ func (s *situation) isLackedBeyondLag() bool {
 // mayOnlyFollow reports whether a reader that has acknowledged writes may still be a follower. Unless the history names
 // leaders, it may have forwarded them, have been replaced since, or lead only other keys.
 func (s *situation) mayOnlyFollow() bool {
-	if s.History.RoleAnswerOf(s.Read).Role == histories.FollowerRole {
+	saysItFollows := s.History.RoleAnswerOf(s.Read).Role == histories.FollowerRole
+	if saysItFollows && !s.nodes.HasLedAfter(s.holder, s.Read) {
 		return true
 	}
 	last := s.Write()
@@ -45,7 +46,9 @@ func (s *situation) mayOnlyFollow() bool {
 		// A sum does not show which additions it lacks, and they may all be those of the reader's successor.
 		holder := s.nodes.HolderOf(last)
 		isLaterLeader := holder.Node != s.nodeOf(s.Read) && !s.nodes.HasSameHolder(s.holder, s.Write(), last)
-		return s.Kind == written.Counters && isLaterLeader && !s.nodes.HasLedAfter(holder, s.Read)
+		isReplaced := isLaterLeader && !s.nodes.HasLedAfter(holder, s.Read)
+		wasShortAsLeader := len(s.nodes.Acks(s.Read.Node, s.First.Completed, s.Read.Invoked)) > 0
+		return s.Kind == written.Counters && isReplaced && !wasShortAsLeader
 	}
 	if last.Node == s.Read.Node {
 		isOtherNode := func(write written.Entry) bool { return write.Node != s.Read.Node }
