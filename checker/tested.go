@@ -22,6 +22,7 @@ func NewTested(h *histories.History, m Model) *verdicts.Tested {
 	timeline := prepare.State{}.TimelineOf(WithInferredTerms(h, Options{Model: m}), d, &Options{})
 	t := &verdicts.Tested{Writes: writes.Outcomes, Reads: reads.Outcomes, Faults: []verdicts.TestedFault{}, Stalled: writes.TimeAfterLastSuccess(faults)}
 	t.LeaderChanges = timeline.Failovers.Changes()
+	t.ReachByPath = timeline.Failovers.ReachByPath()
 	t.LedKeys = timeline.Scopes.LedKeys()
 	for i := range faults {
 		f := &faults[i]

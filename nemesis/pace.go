@@ -39,11 +39,17 @@ type Pace struct {
 	// AwaitTick, if not nil, returns just after the leader has checked that it has a majority.
 	AwaitTick func(ctx context.Context)
 	// Missed, if not nil, is asked when the time is up, and returns the faults that have not reached their aim. These are
-	// injected again, and then Missed is asked again, at most six times. No fault begins later than RepeatFor
-	// after Succession.End. The caller has to keep its clients working until Nemesis.Run returns.
-	Missed    func(ctx context.Context) []Fault
-	RepeatFor time.Duration
+	// injected again, and then Missed is asked again, up to MaxRepeats times. The caller has to keep its clients
+	// working until Nemesis.Run returns.
+	Missed func(ctx context.Context) []Fault
 }
+
+// Faults that have missed their aim are injected again at most MaxRepeats times. None begins later than MaxRepeatTime
+// after the planned end.
+const (
+	MaxRepeats    = 10
+	MaxRepeatTime = 3 * time.Minute
+)
 
 const (
 	// minTimeAfterFailover is the least time that a fault goes on after the new leader's first
@@ -55,8 +61,6 @@ const (
 	// leader. That is long enough for the cluster to give the node up, and for the node to fall
 	// behind.
 	failoversPerNodeFault = 4
-	// maxRepeats is how often the faults that missed their aim are injected again.
-	maxRepeats = 6
 	// writeWaitTimeout is how long the start of a fault waits for a write.
 	writeWaitTimeout = 200 * time.Millisecond
 )
@@ -135,8 +139,8 @@ func (p *injector) repeatMissedFaults(ctx context.Context, yield func(Window) bo
 	if s.Pace.Missed == nil {
 		return
 	}
-	lastStart := s.End + s.Pace.RepeatFor
-	for range maxRepeats {
+	lastStart := s.End + MaxRepeatTime
+	for range MaxRepeats {
 		if time.Since(p.start) > lastStart {
 			return
 		}

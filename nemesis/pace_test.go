@@ -97,14 +97,14 @@ func TestMissedFaultsAreRepeatedWithinLimits(t *testing.T) {
 	for _, test := range []struct {
 		name            string
 		misses, repeats int
-		repeatFor       time.Duration
+		rest            time.Duration
 	}{
-		{"a hit", 0, 0, time.Hour},
-		{"two misses", 2, 2, time.Hour},
-		{"only misses", 100, maxRepeats, time.Hour},
-		{"the time is up", 100, 2, 10 * time.Second},
+		{"a hit", 0, 0, 4 * time.Second},
+		{"two misses", 2, 2, 4 * time.Second},
+		{"only misses", 100, MaxRepeats, 4 * time.Second},
+		{"the time is up", 100, 2, MaxRepeatTime / 2},
 	} {
-		pace := Pace{For: 4 * time.Second, Rest: 4 * time.Second, RepeatFor: test.repeatFor}
+		pace := Pace{For: 4 * time.Second, Rest: test.rest, FixedRest: true}
 		planned := len(pacedRun(t, pace, 5*time.Second, 0, "pause-leader"))
 		asked := 0
 		pace.Missed = func(context.Context) []Fault {

@@ -28,7 +28,7 @@ type Experiment struct {
 	// everything is read once more.
 	Clients      int
 	Load, Settle time.Duration
-	// StopOnViolation ends Load soon after clients saw a broken promise.
+	// StopOnViolation ends Load soon after the run is certain to fail, by its promises and by Required.
 	StopOnViolation bool
 	// Read has the read paths, separated by commas, or all. Rate, Keys and Timeout
 	// apply to registers: operations per second over all clients; the number of
@@ -120,6 +120,7 @@ type Experiment struct {
 	fitted     bool                 // Load is what the faults need, and grows if the cluster turns out to be slower
 	// optionalFaults is set if nobody has asked for Faults, so that containers that cannot have them run without.
 	optionalFaults bool
+	endsAtFailure  bool // as in plan.Settings
 	isSeedOpen     bool // a simulation may use a later seed than Seed
 	untilPlayed    bool // Load is only a limit: clients stop soon after the schedule has ended
 	// heldFaults is runs.Info.HoldsFaults of the run that is repeated, or nil. The settings cannot tell that, because
@@ -185,7 +186,7 @@ func (x *Experiment) Settings() []systems.Setting {
 		{Name: "on", Group: systems.GroupCluster, Usual: true, To: &x.Place, Given: &x.given.place, Of: on, Usage: "where to run: " + systems.Either(onText)},
 		{Name: "time", Group: systems.GroupLoad, Usual: true, To: &x.Load, Given: &x.given.load, Usage: "how long clients run"},
 		{Name: "settle", Group: systems.GroupLoad, To: &x.Settle, Given: &x.given.settle, Usage: "how long nodes may take to agree again before the final reads"},
-		{Name: "stop-on-violation", Group: systems.GroupLoad, To: &x.StopOnViolation, Given: &x.given.stopOnViolation, Places: real, Usage: "stop soon after clients saw a broken promise"},
+		{Name: "stop-on-violation", Group: systems.GroupLoad, To: &x.StopOnViolation, Given: &x.given.stopOnViolation, Places: real, Unsaid: true, Usage: "stop soon after the run is certain to fail (default: yes without --time, --schedule and --trouble)"},
 		{Name: "seed", Group: systems.GroupLoad, To: &x.Seed, Given: &x.given.seed, Usage: seed, Unsaid: d.Usual.AnySeed || isSimulated},
 	}
 	if len(does) > 1 {

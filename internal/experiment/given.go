@@ -19,7 +19,7 @@ import (
 //   - The user's containers get the workload and the faults of [Experiment.UseContainerDefaults].
 //   - The trouble last-replica gives the run's topic two replicas, of which one must be in sync, unless that topic
 //     is like one of the user's. This changes System.
-//   - Unless its time is given, the run is as long as [Experiment.FitLoad] says.
+//   - Unless its time is given, the run is as long as [Experiment.FitLoad] says, and stops once it is certain to fail.
 func (x *Experiment) AdjustToGiven(given func(setting string) bool) {
 	if x.Place == systems.Simulator && given("faults") {
 		x.SimulateFaults = true
@@ -27,6 +27,7 @@ func (x *Experiment) AdjustToGiven(given func(setting string) bool) {
 			x.Trouble = ""
 		}
 	}
+	x.endsAtFailure = !given("time") && !given("stop-on-violation")
 	x.isSeedOpen = !given("seed")
 	if slices.ContainsFunc(systems.HostSettings(), given) {
 		x.UseContainerDefaults(given)

@@ -53,7 +53,7 @@ func (x Experiment) planSettings() plan.Settings {
 		Faults: x.Faults, Schedule: x.Schedule, Trouble: x.Trouble, FaultsAtOnce: x.FaultsAtOnce, SimulateFaults: x.SimulateFaults,
 		FaultEvery: x.FaultEvery, FaultFor: x.FaultFor, Healthy: x.Healthy, Delay: x.Delay,
 		DeposeWithin: x.DeposeWithin, RestartWithin: x.RestartWithin,
-		LoadChosen: x.given.load, Fitted: x.fitted, UntilPlayed: x.untilPlayed, OptionalFaults: x.optionalFaults,
+		LoadChosen: x.given.load, Fitted: x.fitted, EndsAtFailure: x.endsAtFailure, UntilPlayed: x.untilPlayed, OptionalFaults: x.optionalFaults,
 		FaultsChosen: x.Faults != "" && x.Faults != "none" && (x.given.faults || x.Faults != usual.Faults),
 	}
 	s.Overlaps = overlap.GoalOf(x.Required, x.System.Describe().Name, s.IsElection())

@@ -64,7 +64,7 @@ func (x Experiment) Record(ctx context.Context, w Watch) (Result, error) {
 	defer release()
 	r, err := run.Record(ctx, run.Job{
 		Recovery: recovery,
-		Plan:     p, Place: in, Confirmed: x.Confirmed, Store: x.Store, Watch: w, Info: x.runInfo, Preflight: x.preflightFor(p), Judge: runcheck.JudgeHistory,
+		Plan:     p, Place: in, Confirmed: x.Confirmed, Store: x.Store, Watch: w, Info: x.runInfo, Preflight: x.preflightFor(p),
 	})
 	if _, refused := errors.AsType[*plan.RefusedError](err); refused {
 		return r, &RefusedError{err}

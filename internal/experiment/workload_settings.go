@@ -21,7 +21,14 @@ func (x *Experiment) workloadSettings(name string) []systems.Setting {
 		}
 		return logSettings(x)
 	}
-	return append(pathSettings(x), brokerSettings(x)...)
+	all := append(pathSettings(x), brokerSettings(x)...)
+	if slices.Contains(x.System.Describe().Places, systems.Simulator) { // a model's clients have its own timeouts
+		return all
+	}
+	return append(all, systems.Setting{
+		Name: "op-timeout", To: &x.Timeout, Given: &x.given.timeout, Unsaid: true,
+		Usage: "how long a client waits for a read; a write gets three times as long (default: 1s, or more in a slow cluster)",
+	})
 }
 
 func workloadTexts(names []string) []string {

@@ -32,7 +32,7 @@ func (j *Judged) adviceOnElection(f *finding.Finding) advice {
 	case isViolated && f.Incident != nil:
 		return advice{fix: giveUpInTime}
 	case isAbout(f, verdicts.AboutUntested) && v.Tested != nil && !v.IsInDoubt():
-		return advice{fix: "A partition or a pause of the leader has to outlast its lease: see --faults, --depose-within and --time."}
+		return advice{fix: "A partition or a pause of the leader has to outlast its lease."}
 	}
 	return advice{}
 }

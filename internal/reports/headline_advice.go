@@ -62,6 +62,7 @@ func (j *Judged) adviceOnPass(f *finding.Finding) advice {
 		return advice{recognition: whichIsAllowed, nextStep: j.howToFailOn(verdicts.AboutDivergence), fix: j.fixFor(f)}
 	case HadDeposedLeader(j.Verdict):
 		return advice{recognition: whichIsAllowed, nextStep: j.howToFailOn(verdicts.AboutStaleLeader), fix: j.fixFor(f)}
+	case j.Run != nil: // the paths of a run have their own promises, and one that promises lag cannot be linearizable
 	case f.Kind == finding.Lag && f.Incident != nil && !breaksStrongerLevel(j.Verdict): // most healthy systems show it
 		return advice{fix: "To fail on stale reads, add " + j.requireSetting(verdicts.Linearizable) + "."}
 	}

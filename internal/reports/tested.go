@@ -86,7 +86,11 @@ func untestedClause(v *verdicts.Verdict) string {
 	if v.Tested == nil || v.Tested.LeaderChanges == nil || v.Election != nil { // whose headline says so
 		return ""
 	}
-	return prefixed("stale-leader reads were not tested: ", whyUntested(v))
+	why := whyUntested(v)
+	if trouble := v.Tested.Trouble; why != "" && trouble != nil && trouble.MomentCame { // so such reads were not its aim
+		return "this trouble is no test of stale-leader reads"
+	}
+	return prefixed("stale-leader reads were not tested: ", why)
 }
 
 // untestedBesideFinding is untestedClause if the result is about something worse. Otherwise its opening has the clause.

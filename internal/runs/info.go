@@ -83,6 +83,8 @@ type Info struct {
 	Metadata *kafkameta.Settled `json:"metadata,omitempty"`
 	// HoldsFaults is set if faults stayed in force for as long as Required needed to measure the overlaps of leaders.
 	HoldsFaults bool `json:"holds_faults,omitempty"`
+	// Repeats says whether the run repeats the faults that have missed their aim.
+	Repeats Repeats `json:"repeats,omitempty"`
 	// WritesInAnswers is set if the answer to a write in the history has what was written, whatever was requested.
 	WritesInAnswers bool `json:"writes_in_answers,omitempty"`
 	// LoggedWrites is how many writes the run has saved in its LogFile.

@@ -32,6 +32,9 @@ type Trouble struct {
 	// of Kafka with ZooKeeper, called push, can run with that protection switched off.
 	Guard string
 
+	// AimsAtOldLeader is true if the trouble is about stale reads at a replaced controller. Its moment then counts only if
+	// a read could have caught that node.
+	AimsAtOldLeader bool
 	// ProducesMessages is true if the trouble's clients produce and fetch messages. Otherwise they
 	// move the leaders of partitions.
 	ProducesMessages bool
@@ -111,11 +114,12 @@ var ofMetadata = []Trouble{
 		needsSeparateRoles: "a controller that is cut off from its quorum cannot reach those brokers either",
 	},
 	{
-		Name:          CutOffLeader,
-		WithZooKeeper: "The controller is cut off from all nodes but not from clients, and answers them from memory while its successor makes changes.",
-		WithKRaft:     "In KRaft a node that is cut off falls behind too: one log removes divergence, not lag.",
-		Moment:        "a successor commits a change while the old controller is cut off",
-		round:         cutOffLeader, needsFailover: true, findMoment: (*timeline).findReplacementWhileCutOff,
+		Name:            CutOffLeader,
+		WithZooKeeper:   "The controller is cut off from all nodes but not from clients, and answers them from memory while its successor makes changes.",
+		WithKRaft:       "In KRaft a node that is cut off falls behind too: one log removes divergence, not lag.",
+		Moment:          "a successor commits a change while the old controller is cut off",
+		AimsAtOldLeader: true,
+		round:           cutOffLeader, needsFailover: true, findMoment: (*timeline).findReplacementWhileCutOff,
 	},
 }
 

@@ -20,7 +20,7 @@ const (
 	CodeProxiedCut       Code = "proxied-cut"        // Only proxies, which keep connections open, cut off a leader, and nobody took over.
 	CodeLeaderUnchanged  Code = "leader-unchanged"   // Faults that were aimed at the leader did not depose it.
 	CodeOldLeaderUnasked Code = "old-leader-unasked" // A living leader was replaced, but no request could have shown that it still acted.
-	CodeLeaderSilenced   Code = "leader-silenced"    // The run's own write kept an old leader from answering.
+	CodeLeaderSilenced   Code = "leader-silenced"    // Like "old-leader-unasked". Only stored verdicts have it.
 	CodeMomentMissed     Code = "moment-missed"      // The race that a trouble needs never happened.
 	CodeDoubtfulAnswers  Code = "doubtful-answers"   // Answers may have been misread, so violations are not reported.
 )
@@ -37,6 +37,7 @@ func IsRunDoubt(code Code) bool { return slices.Contains(runDoubts, code) }
 // The codes for the warnings of a run. Each comment also says why a pass is right despite the warning.
 const (
 	CodeTmpfsEmptied    Code = "tmpfs-emptied"     // A restart erased a tmpfs or a pod's data. Surviving that is more than was asked; a failure becomes undecided.
+	CodeEndedAtFailure  Code = "ended-at-failure"  // A run without a given length ended at a violation. Each fault had had its turn, and the final reads followed.
 	CodeGuardsOff       Code = "guards-off"        // Guards of a toy system were switched off on purpose, which only makes a failure more likely.
 	CodeRateMissed      Code = "rate-missed"       // The clients did not reach the requested rate. All that they did was checked, and an idle run is "starved".
 	CodeTryLoad         Code = "try-load"          // Other settings of the load would test more. This is only advice on another warning or doubt.

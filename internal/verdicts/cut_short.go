@@ -43,11 +43,12 @@ func undecidedByCut(overlap string, by Cut, neededFaultMS float64) ConditionResu
 }
 
 // longerFaultRemedy advises a fault that lasts longer than neededMS, which is 0 if it is not known. The
-// advice adds LongestElection (1 s), because the election in the next run may take longer than this one did.
+// advice adds LongestElection (1 s), because the election in the next run may take longer than this one did. It names no flag,
+// since the fault may come from a schedule or from the user's own test.
 func longerFaultRemedy(neededMS float64) string {
 	if neededMS == 0 {
-		return "let the fault last longer, with --fault-for"
+		return "let the fault last longer"
 	}
 	seconds := math.Ceil((neededMS + words.MS(LongestElection)) / 1000)
-	return fmt.Sprintf("let the fault last for %.0f s (--fault-for %.0fs)", seconds, seconds)
+	return fmt.Sprintf("let the fault last for %.0f s", seconds)
 }

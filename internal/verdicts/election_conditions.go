@@ -249,7 +249,7 @@ func (t *Takeover) nextJobRemedy() string {
 	case t.NextJobMS > 0:
 		return longerFaultRemedy(t.NextJobMS) + orWorkMoreOften
 	}
-	return "let the fault last for over twice the time between two jobs, with --fault-for" + orWorkMoreOften
+	return "let the fault last for over twice the time between two jobs" + orWorkMoreOften
 }
 
 // instancesTakeTurns reports whether several instances led, and never two at once, whatever their keys. The history would

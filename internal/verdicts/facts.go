@@ -41,9 +41,6 @@ type Facts struct {
 	HasUncheckedWork bool `json:"has_unchecked_work,omitempty"`
 	// IsBriefElection is set if an election is so short that the unit of its times is probably wrong.
 	IsBriefElection bool `json:"is_brief_election,omitempty"`
-	// LeaderWasSilenced is set if a write of the run was pending at an old leader and blocked its reads, as in some
-	// versions of ZooKeeper. That leader then had no chance to serve a stale read.
-	LeaderWasSilenced bool `json:"leader_was_silenced,omitempty"`
 	// ReadsOnlyUnchangedKeys is set if reads reached old leaders, but none for a key that a later leader had changed.
 	ReadsOnlyUnchangedKeys bool `json:"reads_only_unchanged_keys,omitempty"`
 	// Verifications has the answers of the verifier, one for each claim that it was asked about.

@@ -1,6 +1,9 @@
 package verdicts
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // This file has what a verdict says about the changes of leader in a store, and whether they tested anything. For the
 // election of an application, see election.go.
@@ -110,7 +113,22 @@ func (v *HistoryResult) NamesLeaders() bool {
 // WhyUntested says why a history could not have shown a stale read at a deposed leader, for example
 // because the leader never changed. A pass then says nothing about failovers. It returns "" if the
 // history could have shown such a read.
+//
+// This is the only rule for that question. It decides --fail-on untested, whether a fault at the leader or a trouble has
+// reached its aim, and whether a run goes on.
 func (v *HistoryResult) WhyUntested() string {
+	if why := v.whyOldLeaderUnasked(); why != "" || v.Tested == nil {
+		return why
+	}
+	paths := v.Tested.PathsOutOfReach
+	if len(paths) == 0 {
+		return ""
+	}
+	return "each old leader had stopped serving before a read on the path " + strings.Join(paths, " or ") + " could be stale"
+}
+
+// whyOldLeaderUnasked is WhyUntested for the reads of all paths together.
+func (v *HistoryResult) whyOldLeaderUnasked() string {
 	if e := v.Election; e != nil && e.Changes > 0 {
 		// An election has no reads. It tests something if a living leader was replaced, since a dead one cannot overlap
 		// with its successor.
@@ -133,8 +151,6 @@ func (v *HistoryResult) WhyUntested() string {
 	switch facts := v.Facts; {
 	case len(facts.DeposedLeaders) > 0: // a deposed leader was caught, so the history was able to show one
 		return ""
-	case facts.LeaderWasSilenced:
-		return "the run's own write kept the old leader from answering any read"
 	case facts.ReadsOnlyUnchangedKeys:
 		return "reads reached an old leader, but only for keys that no later leader had changed"
 	case wasOldLeaderRead:

@@ -22,6 +22,11 @@ type Tested struct {
 	Faults []TestedFault `json:"faults"` // Each fault of the run, and what it did.
 	// LeaderChanges has each change of leader. It is nil if the history names no leader, and empty if the leader never changed.
 	LeaderChanges []LeaderChange `json:"leader_changes,omitzero"`
+	// ReachByPath has the read paths on which an old leader, while it still had its role, was asked for a key that a later
+	// leader had changed.
+	ReachByPath map[string]Reach `json:"reach_by_path,omitempty"`
+	// PathsOutOfReach has the read paths whose reads did not get as far as a test of this system needs. Only a run sets it.
+	PathsOutOfReach []string `json:"paths_out_of_reach,omitempty"`
 	// LedKeys counts the keys that have leaders of their own, such as the partitions of Kafka.
 	LedKeys int `json:"led_keys,omitempty"`
 	// Topic is the topic that the run created in an existing Kafka cluster. Its partitions are the
@@ -43,6 +48,16 @@ type Tested struct {
 	// Trouble is nil unless the run tried to provoke a trouble that depends on timing.
 	Trouble *TestedTrouble `json:"trouble,omitempty"`
 }
+
+// Reach says how far a read got at an old leader that still had its role.
+type Reach string
+
+const (
+	// ReachAsked is a read that was sent to such a node.
+	ReachAsked Reach = "asked"
+	// ReachAnswered is a read that such a node answered.
+	ReachAnswered Reach = "answered"
+)
 
 // OldLeaderReads returns the sums of Reads and Answered over all changes of leader.
 func (t *Tested) OldLeaderReads() (reads, answered int) {

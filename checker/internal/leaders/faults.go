@@ -64,6 +64,18 @@ func (all faultList) findKillAt(n *node, position int32) *recorded.Fault {
 	})
 }
 
+// cutsOffSuccessorAt reports whether a partition had the successor of a replaced term among its targets, but not the old
+// leader, from before the takeover until a position.
+func (all faultList) cutsOffSuccessorAt(t *Term, position int32) bool {
+	successor := t.ReplacedBy
+	separates := func(f *recorded.Fault) bool {
+		isPartition := f.Traits.Any(histories.Cuts) && !f.Leaked && f.CutFrom == ""
+		hitsOnlySuccessor := f.Hits(successor.Node) && !f.Hits(t.Node)
+		return isPartition && hitsOnlySuccessor && f.Start < successor.Began.Position
+	}
+	return all.findFirst(successor.node, position, position, separates) != nil
+}
+
 // killsByTarget returns the kills that took effect, by the name of the node that they hit.
 func (all faultList) killsByTarget() map[string][]*recorded.Fault {
 	kills := map[string][]*recorded.Fault{}

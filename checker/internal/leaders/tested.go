@@ -1,6 +1,7 @@
 package leaders
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/written"
@@ -87,30 +88,83 @@ type Test struct {
 // FindTest returns a Test, or nil if the history has none. hasReads reports whether any read tested an old leader,
 // whatever its key.
 func (m *FailoverMeter) FindTest() (_ *Test, hasReads bool) {
-	for _, t := range m.terms.replaced() {
-		first := firstOf(m.firstWrites.provenWrites(t))
-		if first == nil {
+	for _, test := range m.testingReads() {
+		if test.Write != nil {
+			return &test, true
+		}
+		hasReads = true
+	}
+	return nil, hasReads
+}
+
+// ReachByPath returns how far the best Test on each read path got. It leaves out the paths whose reads came only
+// after the old leaders had given up their role.
+func (m *FailoverMeter) ReachByPath() map[string]verdicts.Reach {
+	byPath := map[string]verdicts.Reach{}
+	for t, test := range m.testingReads() {
+		path := m.h.Paths[test.Read.Path]
+		if test.Write == nil || path == "" || byPath[path] == verdicts.ReachAnswered {
 			continue
 		}
-		// byKey has a Test without a Read for each key that changed up to the position scanned. Nil stands for any key.
-		byKey := map[histories.Value]Test{}
-		scanned := first.Completed - 1
-		for _, read := range t.operationsAfter(first.Completed) {
-			if !m.roles.Reads(read) || !m.couldCatchOldLeader(t, read) {
+		if reach := m.reachOf(t, test.Read); reach != "" {
+			byPath[path] = reach
+		}
+	}
+	return byPath
+}
+
+// reachOf returns how far a read at the leader of a replaced term got, or "" if the node may have given up its role.
+func (m *FailoverMeter) reachOf(term *Term, read *histories.Operation) verdicts.Reach {
+	b := m.blamer
+	t := b.tenures.at(term.node, read.Invoked)
+	hadRoleAt := func(at instant) bool {
+		proof, _ := b.proveStillHadRole(t, at)
+		return b.prover.accepts(proof) || m.faults.waitedOutPause(term, read)
+	}
+	switch {
+	case read.Outcome == histories.Happened && hadRoleAt(m.returned(read)):
+		return verdicts.ReachAnswered
+	case hadRoleAt(m.sent(read)):
+		return verdicts.ReachAsked
+	}
+	return ""
+}
+
+// testingReads yields each read that tested an old leader, with the term of that leader. If no later leader had changed
+// a key of the read, its Test has only a Read.
+func (m *FailoverMeter) testingReads() iter.Seq2[*Term, Test] {
+	return func(yield func(*Term, Test) bool) {
+		for _, t := range m.terms.replaced() {
+			first := firstOf(m.firstWrites.provenWrites(t))
+			if first == nil {
 				continue
 			}
-			hasReads = true
-			m.addChangedKeys(byKey, t, first, scanned, read.Invoked)
-			scanned = read.Invoked
-			for _, key := range m.keysOf(read) {
-				if test, isChanged := byKey[key]; isChanged {
-					test.Read = read
-					return &test, true
+			// byKey has a Test without a Read for each key that changed up to the position scanned. Nil stands for any key.
+			byKey := map[histories.Value]Test{}
+			scanned := first.Completed - 1
+			for _, read := range t.operationsAfter(first.Completed) {
+				if !m.roles.Reads(read) || !m.couldCatchOldLeader(t, read) {
+					continue
+				}
+				m.addChangedKeys(byKey, t, first, scanned, read.Invoked)
+				scanned = read.Invoked
+				if !yield(t, m.testOf(read, byKey)) {
+					return
 				}
 			}
 		}
 	}
-	return nil, hasReads
+}
+
+// testOf returns the Test of the first key of a read that has changed.
+func (m *FailoverMeter) testOf(read *histories.Operation, byKey map[histories.Value]Test) Test {
+	for _, key := range m.keysOf(read) {
+		if test, isChanged := byKey[key]; isChanged {
+			test.Read = read
+			return test
+		}
+	}
+	return Test{Read: read}
 }
 
 // addChangedKeys adds the keys of the writes under later leaders than t that became known between two positions.
@@ -188,6 +242,8 @@ func (m *FailoverMeter) couldCatchOldLeader(term *Term, read *histories.Operatio
 		return true // the fault may have kept the news of the takeover from the node
 	case term.Resigned != nil:
 		return read.Invoked < term.Resigned.Position // the node knew of its successor once it had resigned
+	case m.faults.cutsOffSuccessorAt(term, read.Invoked):
+		return true // a partition keeps the news from the node, whichever of its sides the history names
 	case !isAnswered && term.Fault == nil && m.h.HasRoleAnswers():
 		return true // the node never answered as follower, so it may be fenced
 	}

@@ -35,7 +35,8 @@ var faultPlanFlags = []string{"schedule", "trouble", "fault-every", "fault-for",
 // from a crash image, or if no fault can depose a leader in this cluster.
 func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, info *runs.Info, v *verdicts.Verdict) string {
 	testedStaleLeader := reports.Untested(v) == ""
-	if testedStaleLeader || v.Warns(verdicts.CodeStoppedEarly) || x.CrashImage != "" {
+	wasStopped := v.Warns(verdicts.CodeStoppedEarly) || v.Warns(verdicts.CodeEndedAtFailure)
+	if testedStaleLeader || wasStopped || x.CrashImage != "" {
 		return ""
 	}
 	if v.Warns(verdicts.CodeSingleBroker) { // a single broker cannot be replaced, so suggest a larger cluster
@@ -65,7 +66,7 @@ func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, info *runs.In
 	}
 	added := []string{"--faults", fault}
 	// wasUsual is true if the run already had this fault with the default timing. The suggestion
-	// would then only repeat the run, so it also gets a longer --time below.
+	// must then differ in its length.
 	wasUsual := info.Settings["faults"] == fault && x.Schedule == "" && !slices.ContainsFunc(faultPlanFlags, c.Flags().Changed)
 	// Apply the suggestion to x, which is a copy, to see whether it is valid and how long it takes.
 	load := x.Load
@@ -77,7 +78,10 @@ func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, info *runs.In
 	if fault == "" || x.Check() != nil {
 		return ""
 	}
-	if wasUsual {
+	switch {
+	case wasUsual && info.Repeats == runs.RepeatsUpToLimit: // the run has already done all that the suggestion would
+		return ""
+	case wasUsual && info.Repeats != runs.RepeatsWithoutTime:
 		added = append(added, "--time", max(2*load, x.Load, description.Usual.Load).String())
 	}
 	return cli.ChangedCommand(c, leftOut, added)

@@ -37,6 +37,8 @@ type Settings struct {
 	LoadChosen bool
 	// Fitted says that Load is what the faults need. It grows if the cluster turns out to be slower.
 	Fitted bool
+	// EndsAtFailure says that the user has chosen neither Load nor StopOnViolation. See Plan.StopsAtViolation.
+	EndsAtFailure bool
 	// UntilPlayed says that Load is only a limit: clients stop soon after the schedule has ended. Without a
 	// schedule, each fault is injected once.
 	UntilPlayed bool

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
@@ -146,6 +147,27 @@ func silenceThatLosesSession(session time.Duration) time.Duration { return sessi
 // DeposeLimit returns the default of DeposeWithin.
 func DeposeLimit(usual systems.Usual) time.Duration {
 	return max(20*time.Second, 2*usual.FaultFor, silenceThatLosesSession(usual.Takeover))
+}
+
+// hasOpenLength reports whether Load is only an estimate. A schedule or an election lasts as long as its faults instead.
+func (s Settings) hasOpenLength() bool { return s.Fitted && !s.LoadChosen && !s.UntilPlayed }
+
+// StopsAtViolation reports whether the load ends as soon as the run is certain to fail.
+func (p *Plan) StopsAtViolation() bool {
+	return p.StopOnViolation || (p.EndsAtFailure && p.hasOpenLength())
+}
+
+// Repeats says whether the run goes on after Load, to repeat the faults that have missed their aim.
+func (p *Plan) Repeats() runs.Repeats {
+	switch {
+	case p.Pace == nil, p.UntilPlayed, p.IsElection(), p.Site.Kind == systems.Simulator:
+		return ""
+	case p.hasOpenLength():
+		return runs.RepeatsUpToLimit
+	case p.LoadChosen:
+		return runs.RepeatsWithoutTime
+	}
+	return ""
 }
 
 // Recorded returns the settings as run.json has them. Times that follow the cluster are zero.

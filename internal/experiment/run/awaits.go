@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/experiment/folder"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
@@ -36,8 +37,12 @@ func (r *activeRun) followAwait(state nemesis.State, limit time.Duration) (done 
 		if 2*timedOut <= ended { // the others were refused, which a longer timeout would not change
 			return
 		}
-		r.writesTimedOut = fmt.Sprintf("the schedule waited %v for a write in vain, while %d of %d %s timed out; if the cluster is only slow, raise --op-timeout, for example to %v",
-			time.Since(began).Round(time.Second), timedOut, ended, r.nameOfWrites(), max(time.Second, (2*after.LastTimeout).Round(time.Second)))
+		r.writesTimedOut = fmt.Sprintf("the schedule waited %v for a write in vain, while %d of %d %s timed out",
+			time.Since(began).Round(time.Second), timedOut, ended, r.nameOfWrites())
+		if advice := r.run.Info.AdviseRaising(runs.FlagOpTimeout); advice != "" {
+			longer := max(time.Second, (2 * after.LastTimeout).Round(time.Second))
+			r.writesTimedOut += fmt.Sprintf("; if the cluster is only slow, %s, for example to %v", advice, longer)
+		}
 		r.watch.printProgress("%s", r.writesTimedOut)
 	}
 }

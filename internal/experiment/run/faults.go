@@ -32,7 +32,7 @@ func (r *activeRun) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 	n := &nemesis.Nemesis{
 		Cluster: r.cluster.ClusterWithAbilities, Windows: r.Windows, Healthy: r.Healthy, Rand: workloads.Rand(uint64(r.Seed), "fault targets"),
 		Succession: r.awaitSuccession(ctx), Script: r.Script, Elections: &r.elections, Log: r.logOf, Played: schedule.add,
-		Writes: r.currentServiceMonitor(), KeyLeaders: r.failovers.KeyLeaders, Overdue: r.watch.Overdue, Enough: r.earlyEndCondition(),
+		Writes: r.currentServiceMonitor(), KeyLeaders: r.failovers.KeyLeaders, Overdue: r.watch.Overdue, Enough: r.earlyEndCondition(ctx),
 		RestartWithin: r.restartLimit(), AwaitVictims: hit.awaitRecovery, ShutdownTimedOut: shutdowns.noteTimeout,
 		Await: r.followAwait, AwaitingSync: r.showSyncWait, BeforeFault: r.keepWritesFromLeader, WriteAtEveryNode: r.failovers.WriteAtEveryNode,
 		Rolled: shutdowns.noteRoll, ExpectsNoFailover: !r.canElect() || !r.ExpectsFailover(),
@@ -83,7 +83,7 @@ func (r *activeRun) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 	})
 	wait.Go(func() { r.reportProgress(done, w, cancel) })
 	start := time.Now()
-	if r.StopOnViolation {
+	if r.StopsAtViolation() {
 		wait.Go(func() { r.stopEarly(breaking, func() { cancel(errStopped) }) })
 	}
 	length := r.Load
@@ -102,9 +102,9 @@ func (r *activeRun) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 	if broken != nil {
 		err = errors.Join(err, fmt.Errorf("injecting faults: %w", broken))
 	}
-	missed = slices.Concat(missed, hit.warnings, shutdowns.warnings(r.Script != nil), seen.unmetRequests(r.Plan, len(shutdowns.rolls) > 0))
+	missed = slices.Concat(missed, hit.warnings, shutdowns.warnings(r.Script != nil), seen.unmetRequests(r.Plan, &r.run.Info, len(shutdowns.rolls) > 0))
 	if errors.Is(context.Cause(ctx), errStopped) {
-		missed = folder.Notes(verdicts.CodeStoppedEarly, r.describeEarlyStop(time.Since(start)))
+		missed = r.noteOfEarlyStop(time.Since(start), missed)
 	}
 	return missed, errors.Join(err, schedule.close(), r.warnOfTimedOutWrites(), r.rec.Err())
 }

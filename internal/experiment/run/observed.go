@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/experiment/plan"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/machine/cputime"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/workloads"
@@ -87,7 +88,7 @@ const (
 
 // unmetRequests returns what was asked for and did not happen. rollBegan says whether a rolling restart has begun,
 // which has its own warning if it did not get to any node.
-func (o *loadObservations) unmetRequests(p *plan.Plan, rollBegan bool) (missed []verdicts.Note) {
+func (o *loadObservations) unmetRequests(p *plan.Plan, info *runs.Info, rollBegan bool) (missed []verdicts.Note) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	struck := histories.FaultSpans(o.events)
@@ -105,7 +106,8 @@ func (o *loadObservations) unmetRequests(p *plan.Plan, rollBegan bool) (missed [
 		default:
 			continue
 		}
-		missed = append(missed, verdicts.Note{Code: verdicts.CodeFaultMissed, Text: fmt.Sprintf("the fault %s %s: in %v there was time for only %d; use a longer --time", asked, what, p.Load, len(struck))})
+		text := fmt.Sprintf("the fault %s %s: in %v there was time for only %d", asked, what, p.Load, len(struck))
+		missed = append(missed, verdicts.Note{Code: verdicts.CodeFaultMissed, Text: runs.WithAdvice(text, info.AdviseRaising(runs.FlagTime))})
 	}
 	c := o.counts()
 	if !p.Work.HasRate() {
@@ -116,9 +118,9 @@ func (o *loadObservations) unmetRequests(p *plan.Plan, rollBegan bool) (missed [
 	if rate := float64(o.done) / o.calm.Seconds(); p.RateChosen && o.calm >= minCalmPeriod && rate < enoughRate*p.Rate {
 		missed = append(missed, verdicts.Note{Code: verdicts.CodeRateMissed, Text: fmt.Sprintf("the rate of %.0f operations per second was not reached. Without faults, %.0f per second completed. Clients skipped %d operations while they waited for answers",
 			p.Rate, rate, c.Shed)})
-		advice := "to reach the rate, use more --clients"
+		advice := runs.WithAdvice("the clients are too few for the rate", info.AdviseRaising(runs.FlagClients))
 		if now, _ := cputime.Read(); now.BusySince(o.processors) {
-			advice = "the machine is overloaded, so use a lower --rate"
+			advice = runs.WithAdvice("the machine is overloaded", info.AdviseLowering(runs.FlagRate))
 		}
 		missed = append(missed, verdicts.Note{Code: verdicts.CodeTryLoad, Text: advice})
 	}

@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 	"github.com/stalemate-io/stalemate/nemesis"
@@ -17,23 +17,24 @@ import (
 
 // repeatsMissedFaults reports whether the run may go on for that purpose.
 func (r *activeRun) repeatsMissedFaults() bool {
-	isLengthOpen := r.Fitted && !r.LoadChosen && !r.UntilPlayed
-	return isLengthOpen && r.Pace != nil && r.canElect()
+	return r.Repeats() == runs.RepeatsUpToLimit && r.canElect()
 }
 
-// missedFaults is nemesis.Pace.Missed. It checks the history so far, so that it applies the same rules as the verdict.
+// missedFaults is nemesis.Pace.Missed. It judges the history so far, so that it applies the same rules as the verdict.
 func (r *activeRun) missedFaults(ctx context.Context) []nemesis.Fault {
-	v, err := r.judgeSoFar(ctx)
-	if err != nil || v.Answer() == verdicts.Violated {
+	soFar := r.judgeSoFar(ctx)
+	if soFar.Err != nil || isCertainToFail(soFar) {
 		return nil
 	}
+	v := soFar.Verdict
 	missedFailover := v.Warns(verdicts.CodeLeaderUnchanged) || v.Warns(verdicts.CodeOldLeaderUnasked)
 	idle := r.idleFaults(v.Tested)
 	missed := xslices.Filter(r.Pace.Faults, func(f nemesis.Fault) bool {
 		return slices.Contains(idle, f.Name()) || (missedFailover && f.Deposes())
 	})
 	if len(missed) > 0 {
-		r.watch.printProgress("going on, to try %s once more", english.List(xslices.ConvertAll(missed, nemesis.Fault.Name)))
+		names := english.List(xslices.ConvertAll(missed, nemesis.Fault.Name))
+		r.watch.printProgress("going on, to try %s once more (at most %d times, within %v)", names, nemesis.MaxRepeats, nemesis.MaxRepeatTime)
 	}
 	return missed
 }
@@ -52,9 +53,3 @@ func (r *activeRun) idleFaults(tested *verdicts.Tested) (names []string) {
 	}
 	return names
 }
-
-// maxRepeatedLoads limits the time for repeating faults, as a multiple of the planned length of the load.
-const maxRepeatedLoads = 2
-
-// timeToRepeatFaults is nemesis.Pace.RepeatFor.
-func (r *activeRun) timeToRepeatFaults() time.Duration { return maxRepeatedLoads * r.Load }

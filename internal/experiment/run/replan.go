@@ -62,6 +62,7 @@ func (r *activeRun) fitToCluster(ctx context.Context) error {
 		info.Notes = append(info.Notes, folder.Notes(verdicts.CodeNotLikeDefaults, difference())...)
 	}
 	info.Promises = now.Promises
+	info.Repeats = now.Repeats
 	info.SessionTimeout = r.Usual(r.Site.System).Session
 	info.Tmpfs = r.cluster.Tmpfs
 	if aliases := r.cluster.Can.Aliases; aliases != nil {

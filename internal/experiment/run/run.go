@@ -4,16 +4,15 @@
 //
 // In Kafka, compare_metadata.go then compares all copies of the metadata, before the run's topic is removed.
 //
-// A run only records, and the check comes afterwards. So no check slows the clients, and a run that was killed can still be judged.
+// A run only records, and the check that counts comes afterwards. So a run that was killed can still be judged.
 //
 // Up to the final reads, leaders.go has package roles record who leads. Package failover watches the
 // history for the new leader's first write. That ends a fault aimed at the old one (succession.go), and
 // tells the spare clients what to send. With --max-overlap or --by-work, overlaps.go lets the faults and the load
 // last until the old leader has stopped or has exceeded the limit.
 //
-// With --stop-on-violation, stop.go checks the history from time to time while it is recorded. It ignores
-// violations that may still turn out to be delays. For the workload leadership it uses the changes that
-// clients saw, because what the system committed is only read at the end.
+// While the history is recorded, so_far.go judges it from time to time, by the rules of the final answer. With that,
+// stop.go ends a run that is certain to fail, and repeat_faults.go lets one go on that has not yet tested what it set out to.
 package run
 
 import (
@@ -26,7 +25,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xerrors"
 	"github.com/stalemate-io/stalemate/internal/crashimage"
 	"github.com/stalemate-io/stalemate/internal/driving/overlap"
@@ -69,8 +67,6 @@ type Job struct {
 	WritesInBatches bool
 	// HistoryBegins, if not nil, is called at 0 s of the history.
 	HistoryBegins func()
-	// Judge checks the history so far, for Settings.StopOnViolation and to find the faults that missed their aim.
-	Judge func(context.Context, *runs.Info, *histories.History, *histories.Log, checker.Options) (*verdicts.Verdict, error)
 }
 
 // Result is the result of an experiment.

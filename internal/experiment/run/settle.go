@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/experiment/folder"
 	"github.com/stalemate-io/stalemate/internal/experiment/load"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
@@ -37,7 +38,8 @@ func (r *activeRun) awaitAgreement(ctx context.Context, w load.Work) (inTime boo
 	if !settlesWithin(ctx, w, overtime) {
 		return false, nil
 	}
-	text := fmt.Sprintf("the nodes agreed only after %s; use a longer --settle than %s", timetext.Length(time.Since(began)), r.Settle)
+	text := fmt.Sprintf("the nodes agreed only after %s, and not within %s", timetext.Length(time.Since(began)), r.Settle)
+	text = runs.WithAdvice(text, r.run.Info.AdviseRaising(runs.FlagSettle))
 	return false, folder.Warn(r.run, folder.Notes(verdicts.CodeSettledLate, text))
 }
 

@@ -24,7 +24,6 @@ func (r *activeRun) awaitSuccession(ctx context.Context) *nemesis.Succession {
 	}
 	if r.repeatsMissedFaults() {
 		r.Pace.Missed = r.missedFaults
-		r.Pace.RepeatFor = r.timeToRepeatFaults()
 	}
 	s := &nemesis.Succession{Replaced: r.currentServiceMonitor().Replaced, Limit: r.DeposeWithin, End: r.Load - r.Healthy, Pace: r.Pace}
 	if r.HoldsFaults() {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
@@ -66,9 +67,9 @@ func (v *victimTracker) whyAway(ctx context.Context, node string, healed time.Ti
 }
 
 func (v *victimTracker) warnNotRecovered(node, fault, why string, waited time.Duration, runEnded bool) {
-	effect := "Later faults may have met a weakened cluster; give it more time with --fault-rest"
+	effect := runs.WithAdvice("Later faults may have met a weakened cluster", v.run.Info.AdviseRaising(runs.FlagFaultRest))
 	if runEnded {
-		effect = "The run ended before another fault could begin; give it more time with --time and --fault-rest"
+		effect = runs.WithAdvice("The run ended before another fault could begin", v.run.Info.AdviseRaising(runs.FlagTime))
 	}
 	text := fmt.Sprintf("%s was not back %v after the end of %s: %s. %s", node, waited.Round(time.Second), fault, why, effect)
 	v.warnings = append(v.warnings, verdicts.Note{Code: verdicts.CodeNotBack, Text: text})

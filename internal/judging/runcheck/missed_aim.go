@@ -1,16 +1,13 @@
 package runcheck
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/systems"
-	"github.com/stalemate-io/stalemate/internal/systems/protocol"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
@@ -82,18 +79,11 @@ func leaderUnchangedDoubts(info *runs.Info, t *verdicts.Tested) []verdicts.Note 
 	if len(hits) > 0 {
 		text += " that way"
 	}
-	if advice := adviceToRunLonger(info, limitsOfFault(info), "make these faults longer in the schedule"); advice != "" {
-		text += "; if the system elects leaders, " + advice + "; if not, choose faults at any node, such as isolate-node"
+	advice := info.AdviseLongerFaults()
+	if advice != "" {
+		advice = "if the system elects leaders, " + advice + "; if not, choose faults at any node, such as isolate-node"
 	}
-	return []verdicts.Note{newNote(verdicts.CodeLeaderUnchanged, text)}
-}
-
-// limitsOfFault names the flags that limited the length of the run's faults at the leader.
-func limitsOfFault(info *runs.Info) string {
-	if limit := info.Settings["depose-within"]; limit != "" && limit != "0s" {
-		return "--depose-within and --time"
-	}
-	return "--fault-for or --time"
+	return []verdicts.Note{newNoteWithAdvice(info, verdicts.CodeLeaderUnchanged, text, advice)}
 }
 
 // wasReplacedAfterFault reports whether the leader was replaced only after the fault f had been
@@ -116,75 +106,17 @@ func wasReplacedAfterFault(f verdicts.TestedFault, changes []verdicts.LeaderChan
 }
 
 // oldLeaderUnaskedDoubts returns a doubt if a living leader was replaced, but the run could not have shown that it
-// still acts. Transactions and messages are left out, since their checks have no rule for reads at an old leader.
+// still acts.
 func oldLeaderUnaskedDoubts(info *runs.Info, h *histories.History, v *verdicts.Verdict) []verdicts.Note {
 	aimed := faultsAimedAtLeader(v.Tested)
-	i := slices.IndexFunc(aimed, func(f verdicts.TestedFault) bool { return f.Traits.Any(histories.Cuts | histories.Pauses) })
-	if i < 0 || !checksOldLeaders(h, v) {
+	i := slices.IndexFunc(aimed, func(f verdicts.TestedFault) bool { return f.Traits.Any(leavesNodeRunning) })
+	if i < 0 {
 		return nil
 	}
-	why := cmp.Or(v.WhyUntested(), whySyncWasUntested(info, h, v))
+	why := whyOldLeaderUntested(h, v, func(f histories.FaultSpan) bool { return f.Deposes })
 	if why == "" {
 		return nil
 	}
 	text := aimed[i].Name + " did not test the old leader: " + why
-	if advice := adviceToRunLonger(info, "--time, which gives more failovers", "run the schedule again"); advice != "" {
-		text += "; " + advice
-	}
-	return []verdicts.Note{newNote(verdicts.CodeOldLeaderUnasked, text)}
-}
-
-// checksOldLeaders reports whether the run's clients and its check are of a kind that can catch an old leader.
-func checksOldLeaders(h *histories.History, v *verdicts.Verdict) bool {
-	if v.Election != nil {
-		return true
-	}
-	model, _ := checker.ParseModel(v.Model) // an unknown model is taken for one of objects
-	return model.Subject() == verdicts.OfObjects && readsAtLeaders(h, model)
-}
-
-// brokerPaths are the paths on which Kafka's clients ask a broker who leads. A controller that is also a broker
-// answers there as any other broker does.
-var brokerPaths = []string{string(protocol.ReadBroker), string(protocol.ReadRole)}
-
-// readsAtLeaders reports whether a client read from a leader during a fault that was to depose it, or in the pause
-// before. None does if the run reads only from replicas, or if leaders serve no clients, as KRaft's controllers do not.
-func readsAtLeaders(h *histories.History, model checker.Model) bool {
-	asksLeader := func(op *histories.Operation, leaders []string) bool {
-		asksBroker := model == checker.Leadership && slices.Contains(brokerPaths, h.Paths[op.Path])
-		return op.F == histories.Read && !asksBroker && slices.Contains(leaders, h.Nodes[op.Node])
-	}
-	rest := h.Operations // in the order of their invocations
-	for _, f := range h.FaultSpans() {
-		if !f.Deposes {
-			continue
-		}
-		for ; len(rest) > 0 && rest[0].Invoked < f.Stop; rest = rest[1:] {
-			if asksLeader(&rest[0], f.Targets) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// whySyncWasUntested returns a reason if a run of ZooKeeper read on the path sync, but no old leader answered after its
-// successor's first write. That window lasts about a tick, and on a busy machine the election often takes longer. Such
-// a run would show sync as linearizable, which it is known not to be.
-func whySyncWasUntested(info *runs.Info, h *histories.History, v *verdicts.Verdict) string {
-	readsSync := info.System == "zookeeper" && slices.Contains(h.Paths, "sync")
-	if !readsSync || len(v.Facts.DeposedLeaders) > 0 {
-		return ""
-	}
-	terms := histories.Terms(h.Faults)
-	for _, change := range v.Tested.LeaderChanges {
-		if change.FirstWriteEvent == nil {
-			continue
-		}
-		firstWrite := int32(*change.FirstWriteEvent)
-		if answeredLocalReadBetween(h, change.Old, firstWrite, resignationPosition(terms, change.Old, firstWrite)) {
-			return ""
-		}
-	}
-	return "each old leader had stopped answering before its successor's first write, as happens with a short tickTime or on a busy machine"
+	return []verdicts.Note{newNoteWithAdvice(info, verdicts.CodeOldLeaderUnasked, text, info.AdviseMoreFaults())}
 }

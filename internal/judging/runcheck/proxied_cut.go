@@ -44,7 +44,10 @@ func proxiedCutDoubts(info *runs.Info, v *verdicts.Verdict) []verdicts.Note {
 	if name == "" {
 		return nil
 	}
-	return []verdicts.Note{newNote(verdicts.CodeProxiedCut, name+" moved no lead, so no partition was tested. The cut was made by a proxy, which keeps connections open. "+
-		"If the lock lasts as long as a connection, put the store under processes and let it listen on ${ip}, which gives real partitions. "+
-		"If a lease is longer than the cut was, raise --depose-within")}
+	text := name + " moved no lead, so no partition was tested. The cut was made by a proxy, which keeps connections open. " +
+		"If the lock lasts as long as a connection, put the store under processes and let it listen on ${ip}, which gives real partitions"
+	if advice := info.AdviseLongerFaults(); advice != "" {
+		text += ". If a lease is longer than the cut was, " + advice
+	}
+	return []verdicts.Note{newNote(verdicts.CodeProxiedCut, text)}
 }

@@ -119,6 +119,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	}
 	// Summarize what the run tested. The warnings and doubts below are based on this summary.
 	v.Tested = checker.NewTested(h, o.Model)
+	v.Tested.PathsOutOfReach = pathsOutOfReach(info, h, v.Tested)
 	v.Unfinished = unfinishedProgress(info, h)
 	v.Metadata = info.Metadata.WithAliases(o.Names.Keys)
 	addHarmlessFailures(&v.Tested.Writes, info)
@@ -146,10 +147,6 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 // verdicts.IsRunDoubt says which of them are doubts. The first doubt becomes the reason of the verdict, so causes come
 // before their consequences. addServerDetails also updates v.Tested, which the later steps read.
 func addRunNotes(v *verdicts.Verdict, info *runs.Info, h *histories.History) {
-	silenced := silencedLeaderDoubts(info, h, v.Tested)
-	if len(silenced) > 0 {
-		v.Facts.LeaderWasSilenced = true
-	}
 	addNotes(v, slices.Concat(
 		guardsOffWarnings(info),
 		addServerDetails(v.Tested, info),
@@ -160,11 +157,10 @@ func addRunNotes(v *verdicts.Verdict, info *runs.Info, h *histories.History) {
 		info.Notes,
 		ineffectiveFaultDoubts(info, v.Tested),
 		nodesDownDoubts(info, h),
-		silenced,
 		missedAimNotes(info, h, v),
 		noRecoveryWarnings(info, v.Tested),
 	))
-	addTroubleResult(info, v)
+	addTroubleResult(info, h, v)
 	// The checker may have advised changing the load (CodeTryLoad). Drop that general advice if the
 	// user's own system has a more specific warning (CodeSystemRemark), such as that its programs
 	// are slow, since that warning has its own remedy.

@@ -48,23 +48,17 @@ func noRecoveryWarnings(info *runs.Info, t *verdicts.Tested) []verdicts.Note {
 		return nil
 	}
 	text := fmt.Sprintf("none of the last %d writes succeeded, from %s to %s, so the run does not show that the system recovers", s.Attempts, timetext.Time(timetext.FromMS(s.FromMS)), timetext.Time(timetext.FromMS(s.ToMS)))
-	if advice := adviceToRunLonger(info, "--time or --fault-rest", "use a longer --time"); advice != "" {
-		text += "; " + advice
-	}
-	return []verdicts.Note{newNote(verdicts.CodeNoRecoverySeen, text)}
+	return []verdicts.Note{newNoteWithAdvice(info, verdicts.CodeNoRecoverySeen, text, info.AdviseRaising(runs.FlagTime, runs.FlagFaultRest))}
 }
 
-// adviceToRunLonger returns the advice to raise the named flags. If the run had a schedule of
-// faults, it returns adviceForSchedule instead, since not all of these flags apply then. It returns
-// "" for a run that ended early, because more time would not have helped.
-func adviceToRunLonger(info *runs.Info, flags, adviceForSchedule string) string {
-	switch {
-	case info.Outcome != runs.Finished || hasNote(info, verdicts.CodeStoppedEarly):
-		return ""
-	case info.Settings["schedule"] != "":
-		return adviceForSchedule
+// newNoteWithAdvice returns a note that ends with advice on how to test more. A run that ended early gets no such advice,
+// since it did not use the time that it had.
+func newNoteWithAdvice(info *runs.Info, code verdicts.Code, text, advice string) verdicts.Note {
+	wasStopped := hasNote(info, verdicts.CodeStoppedEarly) || hasNote(info, verdicts.CodeEndedAtFailure)
+	if info.Outcome != runs.Finished || wasStopped {
+		return newNote(code, text)
 	}
-	return "use a longer " + flags
+	return newNote(code, runs.WithAdvice(text, advice))
 }
 
 // hasNote reports whether run.json has a warning with this code.
@@ -122,7 +116,8 @@ func noFaultDoubts(info *runs.Info, t *verdicts.Tested) (doubts []verdicts.Note)
 	case hasNote(info, verdicts.CodeStoppedEarly):
 		doubts = append(doubts, newNote(verdicts.CodeNoFault, "the run was stopped before its first fault"))
 	case info.Outcome == runs.Finished:
-		doubts = append(doubts, newNote(verdicts.CodeNoFault, fmt.Sprintf("no fault was injected, although --%s %s was requested; use a longer --time", setting, requested)))
+		text := fmt.Sprintf("no fault was injected, although --%s %s was requested", setting, requested)
+		doubts = append(doubts, newNoteWithAdvice(info, verdicts.CodeNoFault, text, info.AdviseRaising(runs.FlagTime)))
 	case info.Outcome != runs.Broken:
 		doubts = append(doubts, newNote(verdicts.CodeNoFault, "the run was stopped before its first fault; let it run for longer"))
 	}
@@ -139,7 +134,8 @@ func idleFaultDoubts(info *runs.Info, t *verdicts.Tested) (doubts []verdicts.Not
 		seen = append(seen, f.Name)
 		tookEffect := slices.ContainsFunc(t.Faults, func(other verdicts.TestedFault) bool { return other.Name == f.Name && other.TookEffect })
 		if !tookEffect && isRequestedByName(info, f.Name) {
-			doubts = append(doubts, newNote(verdicts.CodeNoFault, "the fault "+f.Name+" never took effect: "+f.Why+"; use a longer --time, or leave it out"))
+			text := "the fault " + f.Name + " never took effect: " + f.Why
+			doubts = append(doubts, newNoteWithAdvice(info, verdicts.CodeNoFault, text, info.AdviseMoreFaults()))
 		}
 	}
 	return doubts

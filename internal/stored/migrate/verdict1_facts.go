@@ -38,7 +38,6 @@ func deriveFacts(v *verdicts.Verdict) verdicts.Facts {
 		HasInternalError:   slices.ContainsFunc(v.Parts(), hasInternalError),
 		HasUncheckedWork:   v.Warns(verdicts.CodeUncheckedWork),
 		IsBriefElection:    v.Warns(verdicts.CodeBriefElection),
-		LeaderWasSilenced:  v.Warns(verdicts.CodeLeaderSilenced),
 		IncompleteEpisodes: whyEpisodesAreIncomplete(v),
 	}
 	if v.Warns(verdicts.CodePromiseUntested) {

@@ -11,6 +11,8 @@ type Behaviour struct {
 	// StaleLeaderPaths are the read paths on which a deposed leader serves stale reads.
 	StaleLeaderPaths []string
 	StaleLeaderFix   string
+	// ResignsByChance is set if only timing decides whether an old leader gives up its role before its successor writes.
+	ResignsByChance bool
 	// ClientCachePaths are the read paths on which a cache in the client answers, and no server.
 	ClientCachePaths []string
 	// RegistersAreLogs is set if a register of a run stands for the last message of a partition.
@@ -41,6 +43,7 @@ var (
 		Product:          "ZooKeeper",
 		StaleLeaderPaths: []string{"sync", "get", "watch"},
 		StaleLeaderFix:   "For a fresh read, do a write or a version check before the get, since sync asks no quorum. Test that with --read check.",
+		ResignsByChance:  true,
 		lossAdvice:       adviceOnSyncing("ZooKeeper", "forceSync=no"),
 		ClientCachePaths: []string{"watch"},
 		Weaknesses: []Weakness{

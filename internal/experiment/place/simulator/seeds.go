@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/experiment/plan"
+	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/internal/toys"
 	"github.com/stalemate-io/stalemate/internal/troubles"
 )
@@ -29,16 +31,20 @@ func SeedThatTriggersRace(ctx context.Context, p *plan.Plan) int64 {
 	return p.Seed
 }
 
-// adviceToHitMoment returns what to append to the text of a trouble whose moment did not come. It
-// names a seed with which it does. It is empty if the search fails, since the run itself is complete.
-func adviceToHitMoment(ctx context.Context, p *plan.Plan) string {
+// adviceToHitMoment returns what to append to the text of a trouble that a simulation has not tested. It names a seed that
+// does. It is empty if the trouble was tested, or if the search fails, since the run itself is complete.
+func adviceToHitMoment(ctx context.Context, p *plan.Plan, s Simulation) string {
+	if isTested, err := runcheck.IsTroubleTested(ctx, s.Info, s.Events); err != nil || isTested {
+		return ""
+	}
 	switch seed, found, err := searchSeeds(ctx, p, p.Seed+1); {
 	case err != nil:
 		return ""
 	case found:
 		return fmt.Sprintf("; try --seed %d, which hits that moment", seed)
 	default:
-		return fmt.Sprintf("; no seed up to %d hits that moment either, so try a longer --time or more --clients", seed)
+		text := fmt.Sprintf("; no seed up to %d hits that moment either", seed)
+		return runs.WithAdvice(text, s.Info.AdviseRaising(runs.FlagTime, runs.FlagClients))
 	}
 }
 
@@ -55,8 +61,11 @@ func searchSeeds(ctx context.Context, p *plan.Plan, first int64) (last int64, fo
 		if err != nil {
 			return seed, false, err
 		}
-		if troubleNamed(p.Trouble).Confirm(played.outcome).MomentCame {
-			return seed, true, nil
+		info := other.RunInfo("", nil)
+		info.Trouble = troubleNamed(p.Trouble).Confirm(played.outcome)
+		isTested, err := runcheck.IsTroubleTested(ctx, info, withDeclarations(other, played.outcome.Events))
+		if err != nil || isTested {
+			return seed, isTested, err
 		}
 	}
 	return last, false, nil

@@ -157,8 +157,8 @@ func runSimulation(ctx context.Context, p *plan.Plan, run *runs.Run, say func(st
 	if s.Broken != nil {
 		say(fmt.Sprintf("the system broke an invariant: %v", s.Broken))
 	}
-	if trouble := s.Info.Trouble; trouble != nil && !trouble.MomentCame {
-		trouble.Text += adviceToHitMoment(ctx, p)
+	if trouble := s.Info.Trouble; trouble != nil {
+		trouble.Text += adviceToHitMoment(ctx, p, s)
 	}
 	if err := run.SetInfo(s.Info); err != nil {
 		return nil, err
