@@ -165,6 +165,9 @@ type ClusterAbilities struct {
 	// Tick returns the interval at which the leader checks whether it still has a majority, or 0. The first interval
 	// begins at its election. A leader that is cut off just after a check keeps its role longest.
 	Tick func(context.Context) time.Duration
+	// Elected returns when the present leader was elected, or the zero time if that is not known. A run uses it to find
+	// the ticks of a leader whose election it has not seen.
+	Elected func(context.Context) time.Time
 	// WriteBlocksReads reports whether the leader may answer no read while a write is pending. A run then keeps its
 	// writes away from the old leader in most failovers, since they would hide its stale reads.
 	WriteBlocksReads func() bool

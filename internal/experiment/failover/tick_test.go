@@ -27,10 +27,23 @@ func TestAwaitTickCountsFromAnElectionThatWasSeen(t *testing.T) {
 			}
 			elected := time.Now()
 			time.Sleep(test.after)
-			w.AwaitTick(t.Context(), tick)
+			w.AwaitTick(t.Context(), tick, time.Time{})
 			if time.Since(elected) != test.want {
 				t.Errorf("%+v: returned %v after the election", test, time.Since(elected))
 			}
 		})
 	}
+}
+
+func TestAwaitTickCountsFromAnElectionBeforeTheRun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		elected := time.Now()
+		time.Sleep(3 * time.Second)
+		w := NewWatch(time.Second)
+		w.Observe(histories.Leads("a", histories.At(1), 0))
+		w.AwaitTick(t.Context(), 2*time.Second, elected)
+		if want := 4100 * time.Millisecond; time.Since(elected) != want {
+			t.Errorf("returned %v after the election, want %v", time.Since(elected), want)
+		}
+	})
 }

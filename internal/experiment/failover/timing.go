@@ -73,14 +73,17 @@ func spinUntil(at time.Time) {
 }
 
 // AwaitTick returns shortly after a whole number of ticks has passed since the leader was elected, or
-// when ctx is over. It returns at once if that election was not seen.
-func (w *Watch) AwaitTick(ctx context.Context, tick time.Duration) {
+// when ctx is over. firstElected is when the first leader was elected, which a Watch does not see. If that is zero,
+// AwaitTick returns at once as long as that node leads.
+func (w *Watch) AwaitTick(ctx context.Context, tick time.Duration, firstElected time.Time) {
 	w.mu.Lock()
 	cluster := w.scopes[wholeCluster]
 	elected := cluster.elected
-	seen := cluster.former != ""
+	if cluster.former == "" {
+		elected = firstElected
+	}
 	w.mu.Unlock()
-	if seen && tick > 0 {
+	if !elected.IsZero() && tick > 0 {
 		const margin = 20 // parts of a tick, by one of which the leader's timer may be late
 		awaitPauseOrChange(ctx, nil, nil, tick-(time.Since(elected)+tick-tick/margin)%tick)
 	}

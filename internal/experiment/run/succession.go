@@ -19,7 +19,8 @@ func (r *activeRun) awaitSuccession(ctx context.Context) *nemesis.Succession {
 		r.Pace.AwaitWrite = r.currentServiceMonitor().AwaitWrite
 		if can.Tick != nil {
 			tick := can.Tick(ctx)
-			r.Pace.AwaitTick = func(ctx context.Context) { r.failovers.AwaitTick(ctx, tick) }
+			elected := r.firstElection(ctx)
+			r.Pace.AwaitTick = func(ctx context.Context) { r.failovers.AwaitTick(ctx, tick, elected) }
 		}
 	}
 	if r.repeatsMissedFaults() {
@@ -30,6 +31,14 @@ func (r *activeRun) awaitSuccession(ctx context.Context) *nemesis.Succession {
 		s.AwaitOverlaps = r.awaitOverlaps
 	}
 	return s
+}
+
+// firstElection returns when the leader was elected that the run has found, or the zero time.
+func (r *activeRun) firstElection(ctx context.Context) time.Time {
+	if r.cluster.Can.Elected == nil {
+		return time.Time{}
+	}
+	return r.cluster.Can.Elected(ctx)
 }
 
 // canElect reports whether another node may take the leader's place.

@@ -28,6 +28,7 @@ func (r *running) Abilities() systems.ClusterAbilities {
 		RegisterLog:      r.Log,
 		Claim:            r.Claim,
 		Tick:             r.Tick,
+		Elected:          r.Elected,
 		WriteBlocksReads: r.WriteBlocksReads,
 		RemoveMember:     r.RemoveMember,
 		AddMember:        r.AddMember,

@@ -162,20 +162,27 @@ func (w rawConn) readPacket() ([]byte, error) {
 // request begins with just as many bytes: the protocol version, the timeout and the session id.
 const responseHeaderSize = 16
 
-// beginSession requests a new session with a timeout, and returns the timeout that the server has granted.
-func (w rawConn) beginSession(milliseconds int32) (time.Duration, error) {
+// grantedSession is a server's response to the request for a session.
+type grantedSession struct {
+	id      uint64
+	timeout time.Duration
+}
+
+// beginSession requests a new session with a timeout.
+func (w rawConn) beginSession(milliseconds int32) (grantedSession, error) {
 	request := make([]byte, 4+8) // the version, and the last zxid
 	request = binary.BigEndian.AppendUint32(request, uint32(milliseconds))
 	request = binary.BigEndian.AppendUint64(request, 0)        // the session's id
 	request = append(request, withLength(make([]byte, 16))...) // its password
 	if _, err := w.Write(withLength(request)); err != nil {
-		return 0, err
+		return grantedSession{}, err
 	}
 	response, err := w.readPacket()
 	if err != nil {
-		return 0, err
+		return grantedSession{}, err
 	}
-	return time.Duration(binary.BigEndian.Uint32(response[4:])) * time.Millisecond, nil
+	timeout := time.Duration(binary.BigEndian.Uint32(response[4:])) * time.Millisecond
+	return grantedSession{id: binary.BigEndian.Uint64(response[8:]), timeout: timeout}, nil
 }
 
 // call sends a request, and returns the body of the response. It returns errLoginRequired if the

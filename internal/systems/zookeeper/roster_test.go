@@ -60,7 +60,7 @@ func adoptedEnsemble(t *testing.T, e *Ensemble) {
 	if _, err := s.adopt(t.Context(), site); err != nil || s.timeouts.tick != e.options.TickTime {
 		t.Errorf("the tick is %v, want %v; %v", s.timeouts.tick, e.options.TickTime, err)
 	}
-	if got := negotiateSessionTimeout(t.Context(), nil, e.ClientAddr("zk1"), 1); got != 2*e.options.TickTime {
+	if got := requestSession(t.Context(), nil, e.ClientAddr("zk1"), 1).timeout; got != 2*e.options.TickTime {
 		t.Errorf("the shortest session lasts %v, want two ticks", got)
 	}
 }
