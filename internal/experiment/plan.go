@@ -7,6 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/experiment/load"
 	"github.com/stalemate-io/stalemate/internal/experiment/place"
 	"github.com/stalemate-io/stalemate/internal/experiment/plan"
+	"github.com/stalemate-io/stalemate/internal/runs"
 )
 
 // RefusedError reports an experiment that cannot be done as it is described.
@@ -21,6 +22,15 @@ func (e *RefusedError) Unwrap() error { return e.Err }
 func (x Experiment) Check() error {
 	_, _, err := x.plan()
 	return err
+}
+
+// RunInfo returns what run.json would say about the experiment before it starts, or a RefusedError.
+func (x Experiment) RunInfo() (runs.Info, error) {
+	p, _, err := x.plan()
+	if err != nil {
+		return runs.Info{}, err
+	}
+	return x.runInfo(p), nil
 }
 
 // plan checks the experiment for its place. Its error is a RefusedError.

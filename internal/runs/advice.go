@@ -85,8 +85,8 @@ func (i *Info) advise(verb string, flags []Flag) string {
 // AdviseMoreFaults returns the advice for faults that missed their aim by chance.
 func (i *Info) AdviseMoreFaults() string {
 	switch {
-	case i.Repeats == RepeatsUpToLimit:
-		return "the run has repeated its faults up to its limit, which happens on an overloaded machine"
+	case i.Repeats == RepeatsUpToLimit: // the run has already done what a longer --time would
+		return "a busy machine makes that likely, so try again with less load on it"
 	case i.Repeats == RepeatsWithoutTime:
 		return "leave out --" + string(FlagTime) + ", so that the run repeats its faults until they hit"
 	case i.Settings["schedule"] != "":

@@ -64,14 +64,14 @@ func (all faultList) findKillAt(n *node, position int32) *recorded.Fault {
 	})
 }
 
-// cutsOffSuccessorAt reports whether a partition had the successor of a replaced term among its targets, but not the old
-// leader, from before the takeover until a position.
-func (all faultList) cutsOffSuccessorAt(t *Term, position int32) bool {
+// mayCutOffSuccessorAt reports whether a fault that may be a partition had the successor of a replaced term among its
+// targets, but not the old leader, from before the takeover until a position.
+func (all faultList) mayCutOffSuccessorAt(t *Term, position int32) bool {
 	successor := t.ReplacedBy
 	separates := func(f *recorded.Fault) bool {
-		isPartition := f.Traits.Any(histories.Cuts) && !f.Leaked && f.CutFrom == ""
+		mayBePartition := (f.Traits == 0 || f.Traits.Any(histories.Cuts)) && !f.Leaked
 		hitsOnlySuccessor := f.Hits(successor.Node) && !f.Hits(t.Node)
-		return isPartition && hitsOnlySuccessor && f.Start < successor.Began.Position
+		return mayBePartition && hitsOnlySuccessor && f.Start < successor.Began.Position
 	}
 	return all.findFirst(successor.node, position, position, separates) != nil
 }

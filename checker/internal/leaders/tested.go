@@ -117,14 +117,13 @@ func (m *FailoverMeter) ReachByPath() map[string]verdicts.Reach {
 func (m *FailoverMeter) reachOf(term *Term, read *histories.Operation) verdicts.Reach {
 	b := m.blamer
 	t := b.tenures.at(term.node, read.Invoked)
-	hadRoleAt := func(at instant) bool {
-		proof, _ := b.proveStillHadRole(t, at)
-		return b.prover.accepts(proof) || m.faults.waitedOutPause(term, read)
+	wokeAsLeader := m.faults.waitedOutPause(term, read)
+	if read.Outcome == histories.Happened {
+		if servedInRole, _ := b.proveServedInRole(t, read); wokeAsLeader || b.prover.accepts(servedInRole) {
+			return verdicts.ReachAnswered
+		}
 	}
-	switch {
-	case read.Outcome == histories.Happened && hadRoleAt(m.returned(read)):
-		return verdicts.ReachAnswered
-	case hadRoleAt(m.sent(read)):
+	if hadRole, _ := b.proveStillHadRole(t, m.sent(read)); wokeAsLeader || b.prover.accepts(hadRole) {
 		return verdicts.ReachAsked
 	}
 	return ""
@@ -242,7 +241,7 @@ func (m *FailoverMeter) couldCatchOldLeader(term *Term, read *histories.Operatio
 		return true // the fault may have kept the news of the takeover from the node
 	case term.Resigned != nil:
 		return read.Invoked < term.Resigned.Position // the node knew of its successor once it had resigned
-	case m.faults.cutsOffSuccessorAt(term, read.Invoked):
+	case !isAnswered && m.faults.mayCutOffSuccessorAt(term, read.Invoked):
 		return true // a partition keeps the news from the node, whichever of its sides the history names
 	case !isAnswered && term.Fault == nil && m.h.HasRoleAnswers():
 		return true // the node never answered as follower, so it may be fenced

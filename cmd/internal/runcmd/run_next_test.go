@@ -51,6 +51,25 @@ func TestNextDoesNotGoBackToAShorterRun(t *testing.T) {
 	}
 }
 
+func TestNextLeavesToTheRunWhatItCanDo(t *testing.T) {
+	t.Parallel()
+	untested := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &verdicts.Tested{LeaderChanges: []verdicts.LeaderChange{}}})
+	for flags, want := range map[string]string{
+		"--on docker":            "",
+		"--on docker --time 20s": "stalemate run zookeeper --on docker --faults isolate-leader",
+	} {
+		x := experiment.New(experiment.Named("zookeeper"))
+		c := newRunOf(&x)
+		info, err := acceptCommand("zookeeper", strings.Fields(flags))
+		if err := errors.Join(err, c.ParseFlags(strings.Fields(flags))); err != nil {
+			t.Fatal(err)
+		}
+		if got := staleLeaderCommand(c, x, &info, untested); got != want {
+			t.Errorf("%s: got %q, want %q", flags, got, want)
+		}
+	}
+}
+
 func TestNextHasOnlyFlagsThatThePlaceAccepts(t *testing.T) {
 	t.Parallel()
 	untested := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &verdicts.Tested{LeaderChanges: []verdicts.LeaderChange{}}})

@@ -42,7 +42,7 @@ func TestAwaitTickCountsFromAnElectionBeforeTheRun(t *testing.T) {
 		w := NewWatch(time.Second)
 		w.Observe(histories.Leads("a", histories.At(1), 0))
 		w.AwaitTick(t.Context(), 2*time.Second, elected)
-		if want := 4100 * time.Millisecond; time.Since(elected) != want {
+		if want := 4*time.Second + 2*time.Second/6; time.Since(elected) != want {
 			t.Errorf("returned %v after the election, want %v", time.Since(elected), want)
 		}
 	})

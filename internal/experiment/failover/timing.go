@@ -79,12 +79,13 @@ func (w *Watch) AwaitTick(ctx context.Context, tick time.Duration, firstElected 
 	w.mu.Lock()
 	cluster := w.scopes[wholeCluster]
 	elected := cluster.elected
+	timerLateness := tick / 20
 	if cluster.former == "" {
 		elected = firstElected
+		timerLateness = tick / 6 // a server that has just started is slow to begin its first tick
 	}
 	w.mu.Unlock()
 	if !elected.IsZero() && tick > 0 {
-		const margin = 20 // parts of a tick, by one of which the leader's timer may be late
-		awaitPauseOrChange(ctx, nil, nil, tick-(time.Since(elected)+tick-tick/margin)%tick)
+		awaitPauseOrChange(ctx, nil, nil, tick-(time.Since(elected)+tick-timerLateness)%tick)
 	}
 }

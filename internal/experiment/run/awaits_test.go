@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/experiment/failover"
 	"github.com/stalemate-io/stalemate/internal/experiment/plan"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/runs"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -29,6 +30,7 @@ func TestAWaitForAWriteSaysIfTheWritesTimedOut(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var shown []string
 			r := &activeRun{Plan: &plan.Plan{}, failovers: failover.NewWatch(time.Second)}
+			r.run = &runs.Run{Info: runs.Info{Settings: map[string]string{"op-timeout": "1s"}}}
 			r.watch.Awaiting = func(what string) { shown = append(shown, what) }
 			done := r.followAwait(nemesis.Written, time.Minute)
 			for range 4 {

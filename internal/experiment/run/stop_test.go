@@ -2,25 +2,62 @@ package run
 
 import (
 	"testing"
+	"time"
 
-	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/experiment/folder"
+	"github.com/stalemate-io/stalemate/internal/experiment/plan"
+	"github.com/stalemate-io/stalemate/internal/judging/judge"
+	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// An element that the last read missed may only be late.
-func TestWhatMayStillArriveStopsNoRun(t *testing.T) {
-	rec := histories.NewRecorder(nil)
-	c := rec.Client()
-	c.Invoke(histories.Event{F: "add", Value: histories.Int(1)}).OK(histories.Event{})
-	c.Invoke(histories.Event{F: "read"}).OK(histories.Event{Value: histories.List()})
-	h, err := rec.History()
-	must(t, err)
-	for promise, want := range map[verdicts.Level]bool{verdicts.OrderedLag: false, verdicts.Linearizable: true} {
-		v, err := checker.Check(t.Context(), h, checker.Options{Model: checker.Set, Promise: promise})
-		must(t, err)
-		if isFinal(&v.PathResult) != want {
-			t.Errorf("%s: final: %v, %v", promise, isFinal(&v.PathResult), v.AnomalyCounts)
+func TestWhenARunIsCertainToFail(t *testing.T) {
+	const (
+		missedElement = "1s a add x 1; 2s b read x [] path=sync"
+		staleLeader   = `0s a leads epoch=1; 1s a write x 1; 1.5s a read x 1 path=sync; 2s start-isolate-leader a deposes=true traits=[cuts]
+			5s b leads epoch=2 earliest=4.9s; 5.1s b write x 2; 6s a read x 1 path=sync; 6.5s a claims epoch=1`
+		noFailover = "0s a leads epoch=1; 1s a write x 1; 2s a read x 1 path=sync"
+	)
+	for _, c := range []struct {
+		rule, model, history, promise string
+		required                      *runs.Required
+		want                          bool
+	}{
+		{"a stale read breaks the promise", "register", staleLeader, "linearizable", nil, true},
+		{"it is allowed", "register", staleLeader, "linearizable", &runs.Required{Allow: []string{"stale:sync"}}, false},
+		{"lag is promised", "register", staleLeader, "ordered-lag", nil, false},
+		{"a condition forbids it", "register", staleLeader, "ordered-lag", &runs.Required{FailOn: []string{"stale-leader"}}, true},
+		{"a failover may still come", "register", noFailover, "linearizable", &runs.Required{FailOn: []string{"untested"}}, false},
+		{"an element may only be late", "set", missedElement, "ordered-lag", nil, false},
+		{"it must not be late", "set", missedElement, "linearizable", nil, true},
+	} {
+		info := runs.Info{
+			System: "zookeeper", Model: c.model, Outcome: runs.Running, Required: c.required,
+			Promises: map[string]string{"sync": c.promise}, Settings: map[string]string{"time": "30s"},
+		}
+		soFar := judge.Stored(t.Context(), judge.OfUnstoredRun(info, script.History(t, c.history)), judge.Options{})
+		must(t, soFar.Err)
+		if got := isCertainToFail(soFar); got != c.want {
+			t.Errorf("%s: got %v from %+v", c.rule, got, soFar.Ruling.Findings)
+		}
+	}
+}
+
+func TestAStoppedRunIsInDoubtIfItSkippedWhatWasRequested(t *testing.T) {
+	for _, c := range []struct {
+		settings plan.Settings
+		missed   verdicts.Code
+		isDoubt  bool
+	}{
+		{plan.Settings{EndsAtFailure: true}, verdicts.CodeRateMissed, false},
+		{plan.Settings{EndsAtFailure: true}, verdicts.CodeFaultMissed, true},
+		{plan.Settings{StopOnViolation: true}, verdicts.CodeRateMissed, true},
+	} {
+		r := &activeRun{Plan: &plan.Plan{Settings: c.settings}}
+		notes := r.noteOfEarlyStop(time.Second, folder.Notes(c.missed, "a note"))
+		if verdicts.IsRunDoubt(notes[0].Code) != c.isDoubt {
+			t.Errorf("%+v: got %v", c, notes)
 		}
 	}
 }

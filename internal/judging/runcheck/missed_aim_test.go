@@ -38,7 +38,7 @@ func TestAReadAtABrokerDoesNotAskTheController(t *testing.T) {
 	for path, want := range map[string]bool{"broker": false, "role": false, "leader": true} {
 		h := cutWithReadAt("n1")
 		h.Paths = []string{path}
-		if got := readsAtLeaders(h, checker.Leadership); got != want {
+		if got := readsAtLeaders(h, checker.Leadership, func(f histories.FaultSpan) bool { return f.Deposes }); got != want {
 			t.Errorf("%s: got %v", path, got)
 		}
 	}
@@ -103,27 +103,6 @@ func TestTheFaultsOfATroubleAimOnlyAtItsRace(t *testing.T) {
 	} {
 		if got := missedAimNotes(info, new(histories.History), v); got != nil {
 			t.Errorf("%+v: %v", info, got)
-		}
-	}
-}
-
-func TestSyncIsTestedOnlyWhileTheOldLeaderAnswers(t *testing.T) {
-	const firstWrite = 10
-	for _, test := range []struct {
-		name, path string
-		outcome    histories.Outcome
-		isTested   bool
-	}{
-		{"the old leader answered", "sync", histories.Happened, true},
-		{"it had given up", "sync", histories.Failed, false},
-		{"another path needs no answer", "check", histories.Failed, true},
-	} {
-		h := &histories.History{Nodes: []string{"", "zk1"}, Paths: []string{"", test.path}}
-		h.Operations = []histories.Operation{{F: histories.Read, Node: 1, Path: 1, Invoked: firstWrite + 1, Completed: firstWrite + 2, Outcome: test.outcome}}
-		change := verdicts.LeaderChange{Old: "zk1", FirstWriteEvent: new(firstWrite), Reads: 1}
-		v := verdicttest.OfHistory(verdicts.HistoryResult{Tested: &verdicts.Tested{LeaderChanges: []verdicts.LeaderChange{change}}})
-		if why := whySyncWasUntested(&runs.Info{System: "zookeeper"}, h, v); (why == "") != test.isTested {
-			t.Errorf("%s: got %q", test.name, why)
 		}
 	}
 }

@@ -63,13 +63,13 @@ func TestAdviceFitsTheRun(t *testing.T) {
 		advice   string
 		given    bool
 	}{
-		{"faults", nil, nil, "a longer --time", true},
-		{"faults", stopped, nil, "longer", false},
+		{"faults", nil, nil, "raise --time", true},
+		{"faults", stopped, nil, "raise", false},
 		{"faults", nil, []verdicts.TestedFault{kept}, "--fault-for", true},
-		{"faults", stopped, []verdicts.TestedFault{kept}, "longer", false},
+		{"faults", stopped, []verdicts.TestedFault{kept}, "raise", false},
 		{"schedule", nil, []verdicts.TestedFault{kept}, "--fault-", false},
 	} {
-		info := &runs.Info{Outcome: runs.Finished, Settings: map[string]string{test.setting: "kill"}}
+		info := &runs.Info{Outcome: runs.Finished, Settings: map[string]string{test.setting: "kill", "time": "30s", "fault-for": "5s"}}
 		info.Warn(test.recorded...)
 		tested := &verdicts.Tested{Faults: test.faults, Stalled: stall}
 		got := histories.Texts(slices.Concat(neverResumedDoubts(tested), ineffectiveFaultDoubts(info, tested), leaderUnchangedDoubts(info, tested), noRecoveryWarnings(info, tested)))
