@@ -40,9 +40,9 @@ var notRun = map[string]map[string]string{
 // kept holds a run in testdata for commands that print something else each time. The document
 // shows what is printed for this run.
 var kept = map[string]string{
-	"stalemate run zookeeper --compose examples/zookeeper/docker-compose.yml --read get,sync,check --rate 50 --keys 2 --time 3m --stop-on-violation": "testdata/tutorial/zookeeper/20261226T060101.015Z",
-	"stalemate run zookeeper --read get,sync,check --rate 50 --keys 2":                                                                               "testdata/tutorial/zookeeper/20261229T124918.778Z",
-	"stalemate run zookeeper --compose examples/zookeeper/docker-compose.yml --read check --rate 50 --keys 2 --time 1m":                              "testdata/tutorial/zookeeper/20270102T030224.164Z",
+	"stalemate run zookeeper --compose examples/zookeeper/docker-compose.yml --read get,sync,check --rate 50 --keys 2": "testdata/tutorial/zookeeper/20261226T060101.015Z",
+	"stalemate run zookeeper --read get,sync,check --rate 50 --keys 2":                                                 "testdata/tutorial/zookeeper/20261229T124918.778Z",
+	"stalemate run zookeeper --compose examples/zookeeper/docker-compose.yml --read check --rate 50 --keys 2":          "testdata/tutorial/zookeeper/20270102T030224.164Z",
 }
 
 // pictured is the run in the picture of the README.

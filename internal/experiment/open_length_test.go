@@ -8,8 +8,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
-// experimentWith returns the experiment of "stalemate run" with settings such as "time=10s".
-func experimentWith(t *testing.T, system, settings string) Experiment {
+// experimentOfCommand returns the experiment of "stalemate run" with settings such as "time=10s".
+func experimentOfCommand(t *testing.T, system, settings string) Experiment {
 	t.Helper()
 	x := New(Named(system))
 	given := map[string]string{}
@@ -40,7 +40,7 @@ func TestARunWithoutATimeChoosesItsLength(t *testing.T) {
 		{"zookeeper", "faults=none", "", true},
 		{"kafka-zk", "trouble=lost-push", "", false},
 	} {
-		p, _, err := experimentWith(t, c.system, c.settings+" on=docker").plan()
+		p, _, err := experimentOfCommand(t, c.system, c.settings+" on=docker").plan()
 		must(t, err)
 		if p.Repeats() != c.repeats || p.StopsAtViolation() != c.stops {
 			t.Errorf("%s %s: repeats %q, stops: %v", c.system, c.settings, p.Repeats(), p.StopsAtViolation())
@@ -50,7 +50,7 @@ func TestARunWithoutATimeChoosesItsLength(t *testing.T) {
 
 // With seed 23, the old controller is asked only for partitions that its successor has not changed.
 func TestCutOffLeaderNeedsAReadThatCouldBeStale(t *testing.T) {
-	x := experimentWith(t, "kraft", "trouble=cut-off-leader seed=23")
+	x := experimentOfCommand(t, "kraft", "trouble=cut-off-leader seed=23")
 	missed, err := Simulate(t.Context(), x)
 	must(t, err)
 	if v := missed.Verdict; v.Final.Answer != verdicts.Undecided || !v.Warns(verdicts.CodeMomentMissed) {

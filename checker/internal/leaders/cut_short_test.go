@@ -39,7 +39,7 @@ func TestAStoreKeepsALimitOnlyIfItsOldLeaderStoppedByItself(t *testing.T) {
 		{"it does not answer", cut + "6.5s..12s a read 0 path=primary info; 9s stop-isolate a", "holds"},
 		{"it stops without a fault", overlap + refuses, "holds"},
 		{"it exceeds the limit", cut + "11s a read 1 path=primary; 11.1s stop-isolate a", "violated"},
-		{"the heal", cut + "6.1s stop-isolate a; 6.2s a resigns", "undecided...before the fault ended...--fault-for 10s"},
+		{"the heal", cut + "6.1s stop-isolate a; 6.2s a resigns", "undecided...before the fault ended...last for 10 s"},
 		{"it refuses only after the heal", cut + "6.4s stop-isolate a; " + refuses, "undecided...before the fault ended"},
 		{"nobody asks it", cut + "9s stop-isolate a; 9.1s a resigns", "undecided...before the fault ended"},
 		{"it refuses only another path", cut + "6.5s a read 0 path=start fail; 9s stop-isolate a", "undecided"},
@@ -49,7 +49,7 @@ func TestAStoreKeepsALimitOnlyIfItsOldLeaderStoppedByItself(t *testing.T) {
 		{"a bystander's heal", cut + "3s start-slow c; 6.1s stop-slow c; 6.5s a resigns; 9s stop-isolate a", "holds"},
 		{"it is right about a key that has not changed", "0s a leads; 1s a write x 1; 2s start-split b c; 4s b leads; 5s b write x 2; 6s a read x 1; 6.5s a read other nil; 9s stop-split b c", "undecided"},
 		{"a kill", cut + "6.1s start-kill a; " + refuses + "9s stop-isolate a", "undecided...A kill or a pause"},
-		{"the end", cut, "undecided...before the history ended...--fault-for 10s"},
+		{"the end", cut, "undecided...before the history ended...last for 10 s"},
 	})
 }
 
@@ -59,8 +59,8 @@ func TestAnElectionKeepsALimitOnlyIfALeaderStoppedByItself(t *testing.T) {
 	const overlap = instances + "4s b leads; 20s c resigns; "
 	expectAnswers(t, (*checker.Verdict).JudgeLeaders, verdicts.AboutOverlap, []answerCase{
 		{"it resigns", overlap + "2s start-isolate a; 6s a resigns; 9s stop-isolate a", "holds"},
-		{"the old leader's heal", overlap + "2s start-isolate a; 6s stop-isolate a; 6.1s a resigns", "undecided...--fault-for 8s"},
-		{"the successor's heal", overlap + "2s start-isolate b; 6s stop-isolate b; 6.1s b resigns", "undecided: b took the lead while it was cut off...--fault-for 8s"},
+		{"the old leader's heal", overlap + "2s start-isolate a; 6s stop-isolate a; 6.1s a resigns", "undecided...last for 8 s"},
+		{"the successor's heal", overlap + "2s start-isolate b; 6s stop-isolate b; 6.1s b resigns", "undecided: b took the lead while it was cut off...last for 8 s"},
 		{"a heal of no named node", overlap + "2s start-split; 6s stop-split; 6.1s a resigns", "undecided...before the fault ended"},
 		{"a cut that begins later", overlap + "4.5s start-isolate a; 6s stop-isolate a; 6.1s a resigns", "undecided...before the fault ended"},
 		{"it is silent until the heal", overlap + "2s start-isolate a; 6s stop-isolate a; 6.1s a resigns earliest=2s", "undecided"},
@@ -83,14 +83,14 @@ func TestALeaderHasStoppedWorkingOnlyOnceItsNextJobIsOverdue(t *testing.T) {
 	expectAnswers(t, (*checker.Verdict).JudgeWork, verdicts.AboutStaleLeader, []answerCase{
 		{"one job", keepsRole + "0.1s a works; 69.1s b works; " + late, notWatched},
 		{"one batch", keepsRole + jobs("a", 0) + jobs("b", 69) + late, notWatched},
-		{"the next batch is not due", keepsRole + jobs("a", 0, 60) + jobs("b", 69) + early, notWatched + "...--fault-for 117s"},
+		{"the next batch is not due", keepsRole + jobs("a", 0, 60) + jobs("b", 69) + early, notWatched + "...last for 117 s"},
 		{"the next batch is overdue", keepsRole + jobs("a", 0, 60) + jobs("b", 69, 129, 189) + late, "holds"},
 		{"only the successor shows the interval", keepsRole + jobs("a", 60) + jobs("b", 69, 129, 189) + late, "holds"},
 		{"the next batch is done", keepsRole + jobs("a", 0, 60, 120) + jobs("b", 69, 129) + late, "violated"},
 	})
 	resigned := instances + jobs("a", 0, 30, 60) + "52s start-isolate a; 55s a resigns; 59s b leads; " + jobs("b", 59)
 	expectAnswers(t, (*checker.Verdict).JudgeLeaders, verdicts.AboutOverlap, []answerCase{
-		{"a timer that may go on", resigned + "74s stop-isolate a; 76s b claims", "undecided...--fault-for 70s"},
+		{"a timer that may go on", resigned + "74s stop-isolate a; 76s b claims", "undecided...last for 70 s"},
 		{"a timer that has stopped", resigned + jobs("b", 89, 119) + "130s stop-isolate a; 131s b claims", "holds"},
 	})
 }

@@ -116,17 +116,28 @@ func (m *FailoverMeter) ReachByPath() map[string]verdicts.Reach {
 // reachOf returns how far a read at the leader of a replaced term got, or "" if the node may have given up its role.
 func (m *FailoverMeter) reachOf(term *Term, read *histories.Operation) verdicts.Reach {
 	b := m.blamer
-	t := b.tenures.at(term.node, read.Invoked)
 	wokeAsLeader := m.faults.waitedOutPause(term, read)
-	if read.Outcome == histories.Happened {
-		if servedInRole, _ := b.proveServedInRole(t, read); wokeAsLeader || b.prover.accepts(servedInRole) {
-			return verdicts.ReachAnswered
-		}
+	isAnswered := read.Outcome == histories.Happened
+	if isAnswered && (wokeAsLeader || b.WasServedIn(term, read) || m.isStaleAtDeposedLeader(read)) {
+		return verdicts.ReachAnswered
 	}
-	if hadRole, _ := b.proveStillHadRole(t, m.sent(read)); wokeAsLeader || b.prover.accepts(hadRole) {
+	hadRole, _ := b.proveStillHadRole(b.tenures.at(term.node, read.Invoked), m.sent(read))
+	if wokeAsLeader || b.prover.accepts(hadRole) {
 		return verdicts.ReachAsked
 	}
 	return ""
+}
+
+// isStaleAtDeposedLeader reports whether a read missed a write, and a deposed leader is to blame. That can be known even if
+// the response came after the node's last claim to lead.
+func (m *FailoverMeter) isStaleAtDeposedLeader(read *histories.Operation) bool {
+	for access := range written.Accesses(m.h, read) {
+		newer := m.blamer.values.Missed(read, access)
+		if newer != nil && newer.Precedes(read) && m.blamer.Blame(read, newer).Deposed != nil {
+			return true
+		}
+	}
+	return false
 }
 
 // testingReads yields each read that tested an old leader, with the term of that leader. If no later leader had changed

@@ -63,7 +63,9 @@ func TestTheNextFaultWaitsForTheLastVictim(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			info := func(*plan.Plan) runs.Info { return runs.Info{Name: "store", Versions: map[string]string{}} }
+			info := func(*plan.Plan) runs.Info {
+				return runs.Info{Name: "store", Versions: map[string]string{}, Settings: map[string]string{"faults": asked.Faults, "fault-rest": "0s"}}
+			}
 			r, err := run.Record(t.Context(), run.Job{Plan: p, Place: in, Store: t.TempDir(), Info: info})
 			if err != nil {
 				t.Fatal(err)
@@ -78,7 +80,7 @@ func TestTheNextFaultWaitsForTheLastVictim(t *testing.T) {
 				t.Errorf("%+v: the second fault came %v after a wait of %v", in, rest, waited)
 			}
 			gaveUp := slices.ContainsFunc(r.Run.Info.Notes, func(n verdicts.Note) bool {
-				return n.Code == verdicts.CodeNotBack && strings.Contains(n.Text, "weakened cluster; give it more time with --fault-rest")
+				return n.Code == verdicts.CodeNotBack && strings.Contains(n.Text, "weakened cluster; raise --fault-rest")
 			})
 			if gaveUp != (in.rejoin == time.Hour) {
 				t.Errorf("%+v: the warnings are %v", in, r.Run.Info.Notes)

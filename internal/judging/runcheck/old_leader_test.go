@@ -46,6 +46,7 @@ func TestWhetherARunCouldHaveCaughtItsOldLeader(t *testing.T) {
 		{"so does the user's own", "mine", "sync", false, []string{resignsEarly, syncFails}, true},
 		{"but it has to be asked", "mine", "sync", false, []string{resignsEarly}, false},
 		{"a path that is known to be stale was answered", "zookeeper", "sync", false, []string{syncIsStale, resignsLate}, true},
+		{"the answer came after its last claim", "zookeeper", "sync", false, []string{"0s guarantees [held-request]", "6s..6.1s a read x 1 path=sync", "6.2s a resigns earliest=6.05s"}, true},
 		{"a pending write silenced it", "zookeeper", "sync", false, []string{"3s..8s a write x 9 info", syncFails, resignsLate}, false},
 		{"it answered only as a follower", "zookeeper", "sync", false, []string{"6s..10s a read x 2 path=sync", resignsLate}, false},
 		{"one path does not stand in for another", "zookeeper", "get,sync", false, []string{"6s a read x 1 path=get", resignsLate}, false},
