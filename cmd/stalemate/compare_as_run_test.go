@@ -111,7 +111,7 @@ func TestRunAndCompareAgreeOnRandomSettings(t *testing.T) {
 func TestAComparisonSaysWhyRunsAreUndecided(t *testing.T) {
 	t.Parallel()
 	out, code := stalemate(t, "", strings.Fields("compare --systems= --seeds 1 --trouble cut-off-leader --time 1s")...)
-	const want = "Some runs are undecided: no fault was injected, although --trouble cut-off-leader was requested; use a longer --time. " +
+	const want = "Some runs are undecided: no fault was injected, although --trouble cut-off-leader was requested; raise --time. " +
 		"For example: stalemate run kraft --trouble cut-off-leader --seed 1 --time 1s"
 	if code != exitUndecided || !strings.Contains(strings.Join(strings.Fields(out), " "), want) {
 		t.Errorf("exit code %d: %s", code, out)
