@@ -2,7 +2,8 @@ package verdicts
 
 import (
 	"slices"
-	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 // This file has what a verdict says about the changes of leader in a store, and whether they tested anything. For the
@@ -124,7 +125,7 @@ func (v *HistoryResult) WhyUntested() string {
 	if len(paths) == 0 {
 		return ""
 	}
-	return "each old leader had stopped serving before a read on the path " + strings.Join(paths, " or ") + " could be stale"
+	return "each old leader had stopped serving before reads on " + english.List(paths) + " could be stale"
 }
 
 // whyOldLeaderUnasked is WhyUntested for the reads of all paths together.

@@ -23,12 +23,11 @@ func (r *activeRun) repeatsMissedFaults() bool {
 // missedFaults is nemesis.Pace.Missed. It judges the history so far, so that it applies the same rules as the verdict.
 func (r *activeRun) missedFaults(ctx context.Context) []nemesis.Fault {
 	soFar := r.judgeSoFar(ctx)
-	if soFar.Err != nil || isCertainToFail(soFar) {
+	if soFar.Err != nil || r.hasSeenEnough(soFar) {
 		return nil
 	}
-	v := soFar.Verdict
-	missedFailover := v.Warns(verdicts.CodeLeaderUnchanged) || v.Warns(verdicts.CodeOldLeaderUnasked)
-	idle := r.idleFaults(v.Tested)
+	missedFailover := hasMissedFailover(soFar.Verdict)
+	idle := r.idleFaults(soFar.Verdict.Tested)
 	missed := xslices.Filter(r.Pace.Faults, func(f nemesis.Fault) bool {
 		return slices.Contains(idle, f.Name()) || (missedFailover && f.Deposes())
 	})

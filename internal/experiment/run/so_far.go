@@ -25,6 +25,22 @@ func (r *activeRun) judgeSoFar(ctx context.Context) judge.Result {
 	return judge.Stored(ctx, judge.OfUnstoredRun(r.run.Info, h), judge.Options{Check: checker.Options{Timeout: checkTimeout}})
 }
 
+// hasSeenEnough reports whether a run is certain to fail, and more faults would not explain why. A stale read in the
+// instant in which an old leader resigns fails the run, but leaves open whether a deposed leader served it. A run that
+// repeats its faults goes on then, until one has tested the old leader.
+func (r *activeRun) hasSeenEnough(soFar judge.Result) bool {
+	if !isCertainToFail(soFar) {
+		return false
+	}
+	isCauseOpen := len(soFar.Verdict.Facts.OpenReads) > 0 && hasMissedFailover(soFar.Verdict)
+	return r.StopOnViolation || !isCauseOpen || !r.repeatsMissedFaults()
+}
+
+// hasMissedFailover reports whether the faults at the leader have yet to reach their aim.
+func hasMissedFailover(v *verdicts.Verdict) bool {
+	return v.Warns(verdicts.CodeLeaderUnchanged) || v.Warns(verdicts.CodeOldLeaderUnasked)
+}
+
 // isCertainToFail reports whether a run will fail whatever happens later. One that cannot be checked yet may still pass.
 func isCertainToFail(soFar judge.Result) bool {
 	return soFar.Err == nil && slices.ContainsFunc(soFar.Ruling.Findings, isCertainViolation)

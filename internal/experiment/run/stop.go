@@ -26,7 +26,7 @@ const (
 func (r *activeRun) stopEarly(ctx context.Context, stop func()) {
 	for pause := minCheckInterval; sleep.For(ctx, pause); {
 		start := time.Now()
-		if isCertainToFail(r.judgeSoFar(ctx)) {
+		if r.hasSeenEnough(r.judgeSoFar(ctx)) {
 			stop()
 			return
 		}

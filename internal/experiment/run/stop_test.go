@@ -5,11 +5,14 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/experiment/folder"
+	"github.com/stalemate-io/stalemate/internal/experiment/place"
 	"github.com/stalemate-io/stalemate/internal/experiment/plan"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/systems"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
+	"github.com/stalemate-io/stalemate/nemesis"
 )
 
 func TestWhenARunIsCertainToFail(t *testing.T) {
@@ -43,6 +46,24 @@ func TestWhenARunIsCertainToFail(t *testing.T) {
 		}
 	}
 }
+
+func TestARunGoesOnToFindOutWhetherADeposedLeaderWasStale(t *testing.T) {
+	const failover = `0s a leads epoch=1; 1s a write x 1; 1.5s a read x 1 path=sync; 2s start-isolate-leader a deposes=true traits=[cuts]
+		5s b leads epoch=2 earliest=4.9s; 5.1s b write x 2; 6s..6.1s a read x 1 path=sync`
+	openLength := &plan.Plan{Settings: plan.Settings{Fitted: true}, Pace: new(nemesis.Pace)}
+	r := &activeRun{Plan: openLength, cluster: &place.Cluster{ClusterWithAbilities: systems.ClusterWithAbilities{Cluster: threeNodes{}}}}
+	for resignation, want := range map[string]bool{"7s a resigns earliest=6.9s": true, "6.2s a resigns earliest=5.9s": false} {
+		info := runs.Info{System: "zookeeper", Model: "register", Outcome: runs.Running, Promises: map[string]string{"sync": "linearizable"}}
+		soFar := judge.Stored(t.Context(), judge.OfUnstoredRun(info, script.History(t, failover, resignation)), judge.Options{})
+		if !isCertainToFail(soFar) || r.hasSeenEnough(soFar) != want {
+			t.Errorf("%s: certain to fail: %v, has seen enough: %v", resignation, isCertainToFail(soFar), r.hasSeenEnough(soFar))
+		}
+	}
+}
+
+type threeNodes struct{ systems.Cluster }
+
+func (threeNodes) Nodes() []string { return []string{"a", "b", "c"} }
 
 func TestAStoppedRunIsInDoubtIfItSkippedWhatWasRequested(t *testing.T) {
 	for _, c := range []struct {
