@@ -48,10 +48,11 @@ func TestWhenARunIsCertainToFail(t *testing.T) {
 }
 
 func TestARunGoesOnToFindOutWhetherADeposedLeaderWasStale(t *testing.T) {
-	const failover = `0s a leads epoch=1; 1s a write x 1; 1.5s a read x 1 path=sync; 2s start-isolate-leader a deposes=true traits=[cuts]
+	const failover = `0s a leads epoch=1; 1s a write x 1; 1.5s a read x 1 path=sync; 1.6s b read x 1 path=sync
+		2s start-isolate-leader a deposes=true traits=[cuts]
 		5s b leads epoch=2 earliest=4.9s; 5.1s b write x 2; 6s..6.1s a read x 1 path=sync`
 	openLength := &plan.Plan{Settings: plan.Settings{Fitted: true}, Pace: new(nemesis.Pace)}
-	r := &activeRun{Plan: openLength, cluster: &place.Cluster{ClusterWithAbilities: systems.ClusterWithAbilities{Cluster: threeNodes{}}}}
+	r := &activeRun{Plan: openLength, cluster: &place.Cluster{ClusterWithAbilities: systems.ClusterWithAbilities{Running: threeNodes{}}}}
 	for resignation, want := range map[string]bool{"7s a resigns earliest=6.9s": true, "6.2s a resigns earliest=5.9s": false} {
 		info := runs.Info{System: "zookeeper", Model: "register", Outcome: runs.Running, Promises: map[string]string{"sync": "linearizable"}}
 		soFar := judge.Stored(t.Context(), judge.OfUnstoredRun(info, script.History(t, failover, resignation)), judge.Options{})
@@ -61,7 +62,7 @@ func TestARunGoesOnToFindOutWhetherADeposedLeaderWasStale(t *testing.T) {
 	}
 }
 
-type threeNodes struct{ systems.Cluster }
+type threeNodes struct{ systems.Running }
 
 func (threeNodes) Nodes() []string { return []string{"a", "b", "c"} }
 
