@@ -65,8 +65,8 @@ func TestTheProgramAgreesOnQueues(t *testing.T) {
 				holds++
 				class = verdicts.ClassLinearizable
 			}
-			if legal && v.Facts.NothingTested != "" {
-				class = verdicts.ClassUndecided
+			if v.Facts.NothingTested != "" && v.Answer() == verdicts.Holds {
+				t.Errorf("%s passes, although it tested nothing", args[options+n])
 			}
 			if v.Class != class || v.Model != c.model.String() {
 				text, _ := os.ReadFile(args[options+n])
