@@ -34,7 +34,7 @@ type Result struct {
 	// Incidents are in the order of the reports, the worst first. A result that holds may have some, on read
 	// paths that are allowed to lag.
 	Incidents []Incident
-	// Verdict has all that the checks found. It is verdict.json.
+	// Verdict has all that the checks found. It is verdict.json. Only Answer says whether the result is a pass.
 	Verdict *checker.Verdict
 	// Dir is the folder of the run, if there is one.
 	Dir string

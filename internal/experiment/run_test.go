@@ -1,6 +1,7 @@
 package experiment
 
 import (
+	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
@@ -85,8 +86,15 @@ func TestRunsThatAreNoPass(t *testing.T) {
 				if v == nil {
 					continue
 				}
-				if v.Answer() != test.answer || v.Levels[verdicts.Linearizable] == verdicts.Holds || v.Paths["get"].Kept == verdicts.Holds {
-					t.Errorf("%s, levels %v", v.Answer(), v.Levels)
+				text, err := json.Marshal(v)
+				must(t, err)
+				var stored struct{ Holds verdicts.Answer }
+				must(t, json.Unmarshal(text, &stored))
+				if v.Answer() != test.answer || stored.Holds != test.answer {
+					t.Errorf("answer %s, and %s in JSON, want %s", v.Answer(), stored.Holds, test.answer)
+				}
+				if v.Levels[verdicts.OrderedLag] == verdicts.Undecided {
+					t.Errorf("the doubt erased what was seen: %v", v.Levels)
 				}
 				if !strings.Contains(strings.Join(v.Warnings(), "\n"), test.why) {
 					t.Errorf("warnings %q", v.Warnings())
