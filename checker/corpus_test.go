@@ -116,6 +116,9 @@ func TestCorpusGetsItsKnownVerdicts(t *testing.T) {
 			skipped[row.model+": "+reason]++
 			continue
 		}
+		if m.model == checker.CASRegister && strings.HasPrefix(row.path, "elle-cli/") { // whose register starts empty
+			m.initial = histories.Value{}
+		}
 		got, err := corpusVerdict(filepath.Join(root, row.path), m)
 		if why, ok := otherwise[row.path]; ok {
 			if err == nil {

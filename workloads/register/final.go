@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/systems"
@@ -61,20 +62,43 @@ func (w *Workload) Final(ctx context.Context, settled bool) {
 	w.agreement.ReadFinally(ctx, settled, w.Settle, func(settled bool, fields ...histories.Field) { w.recordFinalReads(ctx, settled, fields) })
 }
 
+// maxFinalTries is how often a register is read at the end if no node answers for it.
+const maxFinalTries = 4
+
 // recordFinalReads makes one round of final reads, after an event that marks their start and
-// carries the given fields. A borrowed reader that has never had a successful read gives up after
-// the first key, since its node probably does not serve its path.
+// carries the given fields. It tries again for the registers that got no answer, unless none got
+// one. Then the system is down, and more tries would only add timeouts.
 func (w *Workload) recordFinalReads(ctx context.Context, settled bool, fields []histories.Field) {
 	event := workloads.FinalReads(settled)
 	event.Extra = append(event.Extra, fields...)
 	w.load.Recorder.Note(event)
+	isAnswered := make([]atomic.Bool, w.keys)
+	var unanswered []int
+	for k := range w.keys {
+		unanswered = append(unanswered, k)
+	}
+	for range maxFinalTries {
+		w.readOnEveryNode(ctx, unanswered, isAnswered)
+		unanswered = slices.DeleteFunc(unanswered, func(k int) bool { return isAnswered[k].Load() })
+		if len(unanswered) == 0 || len(unanswered) == w.keys {
+			return
+		}
+	}
+}
+
+// readOnEveryNode has every final reader read the given registers, and marks those that got an
+// answer. A borrowed reader that has never had a successful read gives up after the first key,
+// since its node probably does not serve its path.
+func (w *Workload) readOnEveryNode(ctx context.Context, keys []int, isAnswered []atomic.Bool) {
 	var wait sync.WaitGroup
 	for _, reader := range w.finalReaders() {
 		wait.Go(func() {
 			sender := w.load.Sender(reader.Client, reader.Node)
 			send := func(op systems.Op) systems.Outcome { return sender.Send(ctx, op, workloads.Final) }
-			for k := range w.keys {
-				w.readFromOwnNode(reader, k, send)
+			for _, k := range keys {
+				if w.readFromOwnNode(reader, k, send).Type == histories.OK {
+					isAnswered[k].Store(true)
+				}
 				if wasNeverServed(reader.Client) {
 					return
 				}

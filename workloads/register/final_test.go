@@ -133,3 +133,57 @@ func (c clientOfLeader) Invoke(ctx context.Context, op systems.Op) systems.Outco
 	o.Node = "n1"
 	return o
 }
+
+// refusingOnce is a fake in which each client refuses its first read of k1 after the given time.
+type refusingOnce struct {
+	*fake
+	after time.Time
+}
+
+type refusingClient struct {
+	systems.Client
+	after      time.Time
+	hasRefused bool
+}
+
+func (r refusingOnce) Open(ctx context.Context, node, path string) (systems.Client, error) {
+	c, err := r.fake.Open(ctx, node, path)
+	return &refusingClient{Client: c, after: r.after}, err
+}
+
+func (c *refusingClient) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
+	if c.hasRefused || op.Key != "k1" || time.Now().Before(c.after) {
+		return c.Client.Invoke(ctx, op)
+	}
+	c.hasRefused = true
+	return systems.Outcome{Type: histories.Fail, Err: errors.New("not leader")}
+}
+
+func TestAFinalReadThatEveryNodeRefusedIsRepeated(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out log
+		rec := histories.NewRecorder(&out)
+		w, err := New(refusingOnce{newFake(), time.Now().Add(time.Hour)}, rec, options())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := w.Setup(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Hour)
+		w.recordFinalReads(t.Context(), true /* settled */, nil)
+		if err := errors.Join(w.Close(), rec.Close()); err != nil {
+			t.Fatal(err)
+		}
+		answers := map[histories.Value]int{}
+		for _, e := range events(t, out.String()) {
+			if e.Type == histories.OK && slices.Contains(e.Extra, workloads.Final) {
+				answers[e.Key]++
+			}
+		}
+		want := len(w.finalReaders())
+		if answers[histories.String("k0")] != want || answers[histories.String("k1")] != want {
+			t.Errorf("answers by key: %v, want %d for each", answers, want)
+		}
+	})
+}
