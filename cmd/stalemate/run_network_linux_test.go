@@ -68,7 +68,7 @@ func TestFaultsReachNodesWithTheirOwnAddresses(t *testing.T) {
 func TestNothingOfANetworkOutlivesAKill(t *testing.T) {
 	needs.Declare(t, needs.Servers)
 	needNamespaces(t)
-	c := program(t, "run", "store.yaml", "--faults", "isolate-node")
+	c := program(t, "run", "store.yaml", "--faults", "isolate-node", "--time", "30s") // or a stale read may end it before the fault
 	write(t, c.Dir, "store.yaml", addressesFile)
 	mark := "MARK=" + c.Dir
 	c.Env = append(c.Environ(), mark)

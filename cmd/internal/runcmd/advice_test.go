@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/experiment"
 	"github.com/stalemate-io/stalemate/internal/runs"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // acceptCommand does what "stalemate run" does with its flags before it starts anything.
@@ -45,6 +46,7 @@ func advisedFlags(info *runs.Info) (flags []string) {
 }
 
 func TestTheCommandAcceptsEachFlagThatItsResultAdvises(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	t.Parallel()
 	schedule := filepath.Join(t.TempDir(), "faults.txt")
 	if err := os.WriteFile(schedule, []byte("at 1s for 2s kill-node\n"), 0o600); err != nil {
