@@ -25,8 +25,8 @@ import (
 // reasonOf returns the reason for v, which has its class and its answer. f has the findings that v was made from.
 // It may also add a warning to v: see lagOrDivergenceSentence.
 func (v *draft) reasonOf(f *findings.Path, d *catalog.Descriptor) string {
-	// The other sentences are about the strongest level that holds, or about one that is broken. Only that of objects
-	// with an undecided class says what is open.
+	// The other sentences are about the strongest level that holds, or about one that is broken. Only objectSentence
+	// says what is open, and only if the class is undecided.
 	tellsWhatIsOpen := d.Subject == verdicts.OfObjects && v.Class == ClassUndecided
 	switch {
 	case v.Levels[v.Promise] == Undecided && !tellsWhatIsOpen:

@@ -23,7 +23,9 @@ func (r *Ruling) Decide(v *verdicts.Verdict) *Ruling {
 	for _, f := range r.Findings {
 		if why := whyAnswerIsVoid(&f, v); why != "" {
 			f.setAnswer(verdicts.Undecided, why)
-			f.Kinds, f.AllowedKinds, f.Excused = nil, nil, ""
+			f.Kinds = nil
+			f.AllowedKinds = nil
+			f.Excused = ""
 		}
 		decided.Findings = append(decided.Findings, f)
 	}

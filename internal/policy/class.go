@@ -81,5 +81,6 @@ func (r *Ruling) divergesBesidesReads(v *verdicts.Verdict) bool {
 	}
 	losesWrites := hasCountedLosses(v) && !isAllowed(verdicts.AboutLostWrites)
 	metadataDiffers := v.Metadata.Differs() && !isAllowed(verdicts.AboutMetadata)
-	return losesWrites || metadataDiffers || isBroken(verdicts.AboutLog) || isBroken(verdicts.AboutDivergence)
+	hasContradiction := isBroken(verdicts.AboutLog) || isBroken(verdicts.AboutDivergence)
+	return losesWrites || metadataDiffers || hasContradiction
 }

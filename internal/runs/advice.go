@@ -63,10 +63,10 @@ func (i *Info) CanChange(flag Flag) bool {
 	return true
 }
 
-// AdviseRaising returns the advice to raise those of the flags that can be changed.
+// AdviseRaising returns the advice to raise the flags. It leaves out any that the run cannot change.
 func (i *Info) AdviseRaising(flags ...Flag) string { return i.advise("raise", flags) }
 
-// AdviseLowering returns the advice to lower those of the flags that can be changed.
+// AdviseLowering is like AdviseRaising, but advises lower values.
 func (i *Info) AdviseLowering(flags ...Flag) string { return i.advise("lower", flags) }
 
 func (i *Info) advise(verb string, flags []Flag) string {

@@ -15,7 +15,7 @@ import (
 // The session guarantees are usually read off the order of a key's writes. If the reads contradict each other, there is
 // no such order. The values alone may still show that a client went back, in either of two ways:
 //
-//	write A; write B; read B; read A     the write of A was over before that of B began
+//	write A; write B; read B; read A     A was acknowledged before B was sent
 //	read A; read B; read A               each value was written once, in whichever order
 
 // findNonmonotonicReadsByValue decides monotonic reads for registers without versions, if a client went back.

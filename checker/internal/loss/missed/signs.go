@@ -27,8 +27,11 @@ func (s *situation) isLackedByLeader() bool {
 // isLackedBeyondLag finds a reader that leads later, and until then lacked the write for longer than any node may lag.
 func (s *situation) isLackedBeyondLag() bool {
 	isTooLong := s.MaxLag > 0 && s.lag() >= int64(s.MaxLag)
-	hadOwnFault := func() bool { return s.hasFault(s.nodeOf(s.Read), s.Write().Invoked, s.Read.Completed, isAnyFault) }
-	return s.Reader == leaders.TakesOverLater && isTooLong && s.lacksWriteForCertain() && !hadOwnFault()
+	if s.Reader != leaders.TakesOverLater || !isTooLong {
+		return false
+	}
+	hadOwnFault := s.hasFault(s.nodeOf(s.Read), s.Write().Invoked, s.Read.Completed, isAnyFault)
+	return s.lacksWriteForCertain() && !hadOwnFault
 }
 
 // mayOnlyFollow reports whether a reader that has acknowledged writes may still be a follower. Unless the history names
@@ -43,7 +46,7 @@ func (s *situation) mayOnlyFollow() bool {
 		last = write
 	}
 	if s.nodes.NamesLeaders() {
-		// A sum does not show which additions it lacks, and they may all be those of the reader's successor.
+		// A sum does not show which additions it lacks, so the reader's successor may have made them all.
 		holder := s.nodes.HolderOf(last)
 		isLaterLeader := holder.Node != s.nodeOf(s.Read) && !s.nodes.HasSameHolder(s.holder, s.Write(), last)
 		isReplaced := isLaterLeader && !s.nodes.HasLedAfter(holder, s.Read)
@@ -74,7 +77,11 @@ func (s *situation) isStillApplyingOldWrites() bool {
 		return false
 	}
 	next := s.source.sourceOf(s.Next)
-	return next != nil && next.Node != s.Read.Node && next.Invoked < s.nodes.ReplacedAt(s.holder, s.Write(), s.Read) && s.isAtRisk()
+	if next == nil || next.Node == s.Read.Node {
+		return false
+	}
+	isBeforeTakeover := next.Invoked < s.nodes.ReplacedAt(s.holder, s.Write(), s.Read)
+	return isBeforeTakeover && s.isAtRisk()
 }
 
 // isNeverShown finds a history that ends without any node returning the write again. That is lag, unless the holder
