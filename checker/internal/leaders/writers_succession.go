@@ -65,12 +65,13 @@ func (w *Writers) successionByOwnWrites(write, read *histories.Operation, until 
 	return TakesWrites
 }
 
-// HasLedAfter reports whether the node of a read had begun a later term than the holder's.
+// HasLedAfter reports whether the node of a read had begun a later term than the holder's when it answered. The answer
+// itself may be the first sign of that term.
 func (w *Writers) HasLedAfter(holder Holder, read *histories.Operation) bool {
 	if len(w.terms) == 0 {
 		return false
 	}
-	own := w.timeline.Terms.LastTerm(w.h.Nodes[read.Node], w.terms[0].Key, read.Invoked)
+	own := w.timeline.Terms.LastTerm(w.h.Nodes[read.Node], w.terms[0].Key, read.Completed)
 	return own != nil && w.indexOf(own) > holder.term
 }
 

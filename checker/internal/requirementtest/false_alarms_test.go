@@ -162,3 +162,18 @@ func TestAHistoryThatShowsALossRaisesAnAlarm(t *testing.T) {
 	}
 	requireShare(t, "a read shows a loss", losses, 8)
 }
+
+// In this history, a deposed leader of a counter acknowledges three additions and later leads again. Its first answer in
+// the new term is 21, after 24 acknowledged additions.
+func TestAShortSumInTheFirstAnswerOfATermIsNoPass(t *testing.T) {
+	t.Parallel()
+	const seed = 7002014
+	run := asyncstore.Simulate(seed)
+	c := newTrial(t, seed, run.Render(run.Recorded))
+	if !c.ShowsLoss {
+		t.Fatalf("the history shows no loss: %s", c)
+	}
+	if alarmOf(c.verdict) == "" {
+		t.Errorf("a lost write passes: %s", c)
+	}
+}
