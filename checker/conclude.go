@@ -29,8 +29,8 @@ import (
 //  2. concludePaths combines the verdicts of several read paths.
 //  3. Some histories need a special conclusion: an election, a history without real time, and a history with the
 //     system's own log of committed writes.
-//  4. limitOrderedLag adds what only the whole history shows, such as a node that will never catch up. It never
-//     improves Kept.
+//  4. concludeLagLimits combines the levels of each path with what only the whole history shows, such as a node that
+//     will never catch up. It never improves Kept.
 //
 // Doubts, such as a run that did not finish, are recorded beside these parts. Package policy compares both with what the
 // user requires.
@@ -342,64 +342,75 @@ func withDoubtsInKept(v *Verdict) *Verdict {
 	return v
 }
 
-// Part 4: later corrections.
+// Part 4: whether every node catches up.
 
-// limitOrderedLag records that ordered lag does not hold for the reads of one path, and neither does any level that
-// implies it. With a proof these levels are violated, and if proof is nil they are undecided. why becomes the reason. The
-// result that trusts the system's own log is changed in the same way.
-func (v *draft) limitOrderedLag(path string, why verdicts.Note, proof *Anomaly) {
-	name := verdicts.PathName(path)
-	if ofPath := v.paths[name]; ofPath != nil {
-		ofPath.limitOrderedLag(path, why, proof)
-		if group := v.paths[verdicts.Together]; group != nil && slices.Contains(group.ReadPaths, name) {
-			group.limitOrderedLag(path, why, proof)
+// concludeLagLimits combines the levels of each path with the limits on it. The result that trusts the system's own log
+// gets the same limits.
+func (v *draft) concludeLagLimits(limits []lagLimit) {
+	if len(limits) == 0 {
+		return
+	}
+	for _, limit := range limits {
+		for _, part := range v.partsWithReadsOf(limit.path) {
+			part.concludeLagLimit(limit)
 		}
-		v.concludePathsAgain()
-	} else {
-		v.limitOwnOrderedLag(why, proof)
+	}
+	if len(v.paths) > 0 {
+		v.Levels = maps.Clone(v.Levels) // the verdict of a single path may share the map
+		v.concludePaths()
+		if v.Lost != nil {
+			v.SetLost(*v.Lost) // puts the lost writes before the new reason
+		}
+	}
+	if v.logged != nil {
+		v.logged.concludeLagLimits(limits)
 	}
 	if v.WithLog != nil {
-		if v.logged != nil {
-			v.logged.limitOrderedLag(path, why, proof)
-		}
 		v.concludeLog()
 	}
 }
 
-// concludePathsAgain updates v after the verdict of one of its paths has become worse.
-func (v *draft) concludePathsAgain() {
-	v.Levels = maps.Clone(v.Levels) // the verdict of a single path may share the map
-	v.concludePaths()
-	if v.Lost != nil {
-		v.SetLost(*v.Lost) // puts the lost writes before the new reason
+// partsWithReadsOf returns the drafts that may have the reads of a path.
+func (v *draft) partsWithReadsOf(path string) []*draft {
+	name := verdicts.PathName(path)
+	own := v.paths[name]
+	group := v.paths[verdicts.Together]
+	switch {
+	case len(v.paths) == 0:
+		return []*draft{v}
+	case own == nil:
+		return slices.Collect(maps.Values(v.paths))
+	case group != nil && slices.Contains(group.ReadPaths, name):
+		return []*draft{own, group}
 	}
+	return []*draft{own}
 }
 
-// limitOwnOrderedLag does the work of limitOrderedLag in a draft that has no separate verdict for the path. If ordered
-// lag is already as bad, nothing changes, and the earlier reason stays.
-func (v *draft) limitOwnOrderedLag(why verdicts.Note, proof *Anomaly) {
-	limit := Undecided
-	if proof != nil {
-		limit = Violated
+// concludeLagLimit applies a limit to ordered lag, and to each level that implies it. If ordered lag is already as bad,
+// nothing changes, and the earlier reason stays.
+func (v *draft) concludeLagLimit(limit lagLimit) {
+	atBest := Undecided
+	if limit.proof != nil {
+		atBest = Violated
 	}
-	if v.Levels[OrderedLag].Rank() >= limit.Rank() {
+	if v.Levels[OrderedLag].Rank() >= atBest.Rank() {
 		return
 	}
 	v.Levels = maps.Clone(v.Levels)
 	for l, answer := range v.Levels {
 		if l.Implies(OrderedLag) {
-			v.Levels[l] = verdicts.Worse(answer, limit)
+			v.Levels[l] = verdicts.Worse(answer, atBest)
 		}
 	}
 	v.SummarizeLevels()
 	v.Class = classOf(v.Levels)
-	v.Reason = why.Text
-	if proof != nil {
-		v.Anomalies = slices.Insert(slices.Clip(v.Anomalies), 0, *proof)
-		v.AnomalyCounts[proof.Kind]++
+	v.Reason = limit.why.Text
+	if limit.proof != nil {
+		v.Anomalies = slices.Insert(slices.Clip(v.Anomalies), 0, *limit.proof)
+		v.AnomalyCounts[limit.proof.Kind]++
 	}
 	if v.Promise.Implies(OrderedLag) {
-		v.Kept = verdicts.Worse(v.Kept, limit)
-		v.UndecidedCode = why.Code
+		v.Kept = verdicts.Worse(v.Kept, atBest)
+		v.UndecidedCode = limit.why.Code
 	}
 }

@@ -1,15 +1,12 @@
 // Package loss answers the question: was an acknowledged write lost?
 //
-// A [Finder] receives a history and what the checks of the levels have found, but no promise. It returns the proven
-// losses, and the evidence of others. [Decide] turns these into one status. A new rule about losses goes into one of
-// these places:
+// A [Finder] receives a history and what the checks of the levels have found, but no promise. Every proof and sign of a
+// loss is a rule in the table of missed/rules.go, so a new rule goes there. This package counts and describes what the
+// rules have found:
 //
-//	missed/rules.go        a read lacks a write: was the write kept or lost? Start here.
-//	rolled_back*.go        proofs from faults, versions and sums
-//	record.go              the system's own log and the event "store-has", which registers.go counts
-//	proven.go              the count of all proven losses
-//	evidence*.go, open.go  signs of a loss that are no proof, and unread.go a failover after which nobody looked
-//	deposed_writes.go      the writes of a deposed leader that no other node is seen to have
+//	record.go              what the system's own log and the event "store-has" say
+//	proven.go              the count of the proven losses; registers.go and lost_elements.go have the details
+//	evidence*.go, open.go  the strongest sign that is no proof, and unread.go a failover after which nobody looked
 //	concurrent.go          the milder status under levels that let either of two concurrent writes win
 //
 // HistoryResult.DecideLoss in package verdicts turns the evidence into a status.

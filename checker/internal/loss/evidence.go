@@ -34,6 +34,18 @@ type Evidence struct {
 // collectLossEvidence returns what points to a loss, or rules one out, besides the proofs in lost. order has the results of
 // the checks of consistency levels, and misses has the reads that lack a write.
 func (s Finder) collectLossEvidence(order OrderFacts, misses *missed.Account, lost Proven) Evidence {
+	e := s.collectEvidenceOfReads(order, misses, lost)
+	if signs := misses.FindingsWith(missed.Abandoned); !e.IsSuspected && len(signs) > 0 {
+		e.Sign = signs[0].Text
+		e.Remedy = signs[0].Remedy
+		e.IsSuspected = true
+		e.IsOnlyAtEnd = false
+	}
+	return e
+}
+
+// collectEvidenceOfReads is collectLossEvidence without the signs that need no read.
+func (s Finder) collectEvidenceOfReads(order OrderFacts, misses *missed.Account, lost Proven) Evidence {
 	e := Evidence{LossEvidence: order.OfLevels, apparent: map[*histories.Operation]bool{}}
 	if s.model.Subject == verdicts.OfMessages {
 		return e
@@ -59,8 +71,8 @@ func (s Finder) collectLossEvidence(order OrderFacts, misses *missed.Account, lo
 	signs := s.findSigns(misses.Unexplained)
 	e.apparent = signs.apparent
 	e.Sign = s.describeStrongestSign(signs, lost)
-	if e.Sign == "" && len(misses.Splits) > 0 { // either side may have lost its writes
-		e.Sign = s.describeLackedWrite(misses.Splits[0].Last)
+	if splits := misses.FindingsWith(missed.Split); e.Sign == "" && len(splits) > 0 { // either side may have lost its writes
+		e.Sign = s.describeLackedWrite(splits[0].Entry)
 	}
 	e.IsOnlyAtEnd = lost.unproven == nil && signs.wentOn == nil
 	e.IsSuspected = !e.IsOnlyAtEnd || signs.atEnd != nil
@@ -98,7 +110,7 @@ func (s Finder) findSigns(unexplained []*missed.Entry) lossSigns {
 			signs.endsStale = true
 		}
 		switch entry.Fate {
-		case missed.Unexplained, missed.Kept, missed.Lost:
+		case missed.Unexplained, missed.Kept, missed.Lost, missed.Split:
 		case missed.Abandoned:
 			signs.wentOn = cmp.Or(signs.wentOn, entry)
 			if s.model.ValueKind() == written.Counters { // a sum does not show which additions it lacks
@@ -128,10 +140,6 @@ func (s Finder) finalReadsRuleOutLoss(order OrderFacts) bool {
 	if !hasFinalReads || s.model.ValuesAreLeaders || !lossWouldShow {
 		return false
 	}
-	// After a removal or a subtraction, a missing amount no longer shows what was lost.
-	mayHideLoss := func(change written.Entry) bool {
-		return onlyAdds && (change.F != histories.Add || isSubtraction(s.model, s.h.Data.Unpack(change.Argument)))
-	}
 	index := s.index()
 	// A set may lose an element that was read, but never acknowledged. So only its acknowledged elements count.
 	isSet := s.model.ValueKind() == written.Sets
@@ -149,11 +157,12 @@ func (s Finder) finalReadsRuleOutLoss(order OrderFacts) bool {
 		return !index.AnyMayBeStale(read.Operation) && s.stale.missedBy(written.Key(read.Key), read.Operation) == nil
 	}
 	for key := range written.Key(len(s.h.Keys)) {
-		changes := index.Writes(key)
-		if len(changes) == 0 {
+		if len(index.Writes(key)) == 0 {
 			continue
 		}
-		if !slices.ContainsFunc(index.Reads(key), isFreshAndFinal) || slices.ContainsFunc(changes, mayHideLoss) {
+		// After a removal or a subtraction, a missing amount no longer shows what was lost.
+		mayHideLoss := onlyAdds && !index.OnlyGrows(key)
+		if mayHideLoss || !slices.ContainsFunc(index.Reads(key), isFreshAndFinal) {
 			return false
 		}
 	}

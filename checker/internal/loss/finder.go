@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
@@ -32,9 +33,10 @@ type Finder struct {
 	// maxSteps limits the searches if they only explain a failure of a user's model.
 	maxSteps int
 	// Find sets these.
-	terms  []histories.Term
-	record record
-	stale  *foundStale
+	terms               []histories.Term
+	record              record
+	stale               *foundStale
+	withDeletesAsWrites func() *histories.History
 }
 
 func NewFinder(h *histories.History, d *catalog.Descriptor, o *prepare.Options, state prepare.State) Finder {
@@ -114,17 +116,14 @@ func (s Finder) Find(ctx context.Context, order OrderFacts, checked Checked, log
 	s.terms = s.h.Terms()
 	s.record = s.newRecord(order, log)
 	s.stale = newFoundStale(s.h, checked.Stale)
-	// With an error of the clocks, a history may count as linearizable and still have an order with stale reads.
-	if (order.Linearizable != verdicts.Holds || checked.Orders != nil) && s.model.Subject != verdicts.OfMessages {
-		found.Misses = s.accountForMisses(ctx, checked, order.IsPathLinearizable)
-	}
+	s.withDeletesAsWrites = sync.OnceValue(s.turnDeletesIntoWrites)
+	found.Misses = s.applyRules(ctx, order, checked)
 	found.Proven = s.proveLosses(order, found.Misses)
 	if found.Proven.unproven != nil && found.Proven.Count == nil { // the final reads came from caches, and prove nothing
 		found.Misses.Unexplained = append(found.Misses.Unexplained, found.Misses.Lost...)
 		found.Misses.Lost = nil
 	}
 	found.Evidence = s.collectLossEvidence(order, found.Misses, found.Proven)
-	s.suspectWritesOfDeposedLeaders(&found.Evidence)
 	conflicts := s.newConflicts()
 	found.WithConflicts = s.decideWithConflicts(conflicts, found)
 	found.LastingLags = s.findLastingLags(conflicts, found)
@@ -134,13 +133,43 @@ func (s Finder) Find(ctx context.Context, order OrderFacts, checked Checked, log
 	return found
 }
 
-func (s Finder) accountForMisses(ctx context.Context, checked Checked, isPathLinearizable []bool) *missed.Account {
+func (s Finder) turnDeletesIntoWrites() *histories.History {
+	h := s.h.Fork()
+	spec := prepare.SpecOf(h, s.model.Object, s.given)
+	h, _ = prepare.WithDeletesAsWrites(h, &spec)
+	return h
+}
+
+// unfencedWrites returns the writes that deposed leaders acknowledged, unless the model's own check accounts for them.
+func (s Finder) unfencedWrites() []leaders.UnfencedWrites {
+	if s.model.Subject == verdicts.OfCoordination || s.model.ValuesAreLeaders || len(s.terms) < 2 {
+		return nil
+	}
+	return s.timeline().UnfencedWrites()
+}
+
+// applyRules applies the table of package missed. The check of messages finds their losses itself.
+func (s Finder) applyRules(ctx context.Context, order OrderFacts, checked Checked) *missed.Account {
+	if s.model.Subject == verdicts.OfMessages {
+		return &missed.Account{}
+	}
+	unfenced := s.unfencedWrites()
+	if order.Linearizable == verdicts.Holds && checked.Orders == nil && len(unfenced) == 0 { // no rule can apply
+		return &missed.Account{}
+	}
 	search := s.newStaleSearch()
 	in := missed.Input{
 		History: search.History, Index: s.index(), Roles: s.model.RolesIn(s.h), Timeline: s.timeline(),
 		Kind: s.model.ValueKind(), HasLists: s.hasLists(), HasAppends: s.model.Object == model.KeyValue,
-		Orders: checked.Orders, FoundStale: s.stale.missedBy, IsPathLinearizable: isPathLinearizable, MaxLag: s.maxLag,
-		IsOnRecord: s.record.has, RecordOverrulesReads: s.record.overrulesReads,
+		Orders: checked.Orders, FoundStale: s.stale.missedBy, IsPathLinearizable: order.IsPathLinearizable, MaxLag: s.maxLag,
+		IsOnRecord: s.record.has, RecordOverrulesReads: s.record.overrulesReads, Unfenced: unfenced,
+		Linearizable: order.Linearizable, OrderedLag: order.OrderedLag,
+	}
+	if s.model.HasRegistersAsKeys() {
+		in.Registers = func() (*histories.History, *written.Index) {
+			h := s.withDeletesAsWrites()
+			return h, s.state.IndexOf(h, s.model, s.given)
+		}
 	}
 	if s.model.Subject != verdicts.OfCoordination {
 		in.MayBeStale = func(read, first *histories.Operation, changes []written.Entry) bool {

@@ -34,7 +34,7 @@ type Proven struct {
 
 func (p Proven) hasLoss() bool { return p.Count != nil && p.Count.Writes > 0 }
 
-// proveLosses combines the proofs of package missed with the ones that need versions, sums or the event "store-has".
+// proveLosses combines the proofs of package missed with what the event "store-has" says.
 // A proof stands even if the system's own log has the write, since the log may be wrong too.
 func (s Finder) proveLosses(order OrderFacts, misses *missed.Account) Proven {
 	found := s.countLosses(order, misses)
@@ -46,24 +46,28 @@ func (s Finder) proveLosses(order OrderFacts, misses *missed.Account) Proven {
 	return found
 }
 
-// countLosses counts the lost writes in the way that fits the model. Registers and counters have further proofs of
-// their own. For any other model, only the proofs of package missed count.
+// countLosses counts the lost writes in the way that fits the model.
 func (s Finder) countLosses(order OrderFacts, misses *missed.Account) Proven {
-	byReads := s.readsThatProveLosses(misses)
+	lost := s.witnessesOfLosses(misses)
+	count := len(lost)
+	for _, proof := range misses.FindingsWith(missed.Lost) {
+		if proof.Write == nil { // a sum does not show which additions it lacks
+			count += proof.Count
+		}
+	}
 	switch {
 	case order.LostInAnomalies > 0: // the log or the check of transactions has counted the losses
 		return Proven{}
 	case s.model.HasRegistersAsKeys():
-		return s.countLostWrites(order, byReads)
-	case s.model.OnlyAdds && s.model.ValueKind() == written.Counters && order.Linearizable == verdicts.Violated:
-		return s.countLostAmounts()
-	case len(byReads) == 0:
+		return s.countLostWrites(order, lost)
+	case count == 0:
 		return Proven{}
 	}
+	acknowledged := s.countAcknowledged()
 	found := Proven{
-		Count:        &verdicts.Lost{Writes: len(byReads), Acknowledged: s.countAcknowledged()},
-		IsLowerBound: true,
-		Writes:       slices.Sorted(maps.Keys(byReads)),
+		Count:        &verdicts.Lost{Writes: count, Acknowledged: acknowledged},
+		IsLowerBound: count < acknowledged,
+		Writes:       slices.Sorted(maps.Keys(lost)),
 	}
 	if s.model.ValueKind() == written.Sets {
 		return s.describeLostElements(found, misses)
@@ -71,17 +75,23 @@ func (s Finder) countLosses(order OrderFacts, misses *missed.Account) Proven {
 	return found
 }
 
-// readsThatProveLosses maps each lost write to a read that proves its loss. Of several such reads, it takes the one that
-// lacks the fewest writes. Both are indexes into History.Operations.
-func (s Finder) readsThatProveLosses(misses *missed.Account) map[int32]int32 {
-	byReads := map[int32]int32{}
-	entries := slices.SortedStableFunc(slices.Values(misses.Lost), func(a, b *missed.Entry) int { return len(a.Lacked) - len(b.Lacked) })
-	for _, e := range slices.Backward(entries) { // so that the entry which lacks the fewest is stored last
-		for _, write := range e.Lost {
-			byReads[recorded.IndexOf(s.h, write)] = recorded.IndexOf(s.h, e.Read)
+// witnessesOfLosses maps each lost write to an operation that proves its loss. Of several, it takes the read that lacks the
+// fewest writes, or else the witness of the first rule. Both are indexes into History.Operations.
+func (s Finder) witnessesOfLosses(misses *missed.Account) map[int32]int32 {
+	// The best witnesses are stored last.
+	witnesses := map[int32]int32{}
+	for _, proof := range slices.Backward(misses.FindingsWith(missed.Lost)) {
+		if proof.Write != nil {
+			witnesses[recorded.IndexOf(s.h, proof.Write)] = recorded.IndexOf(s.h, proof.Witness)
 		}
 	}
-	return byReads
+	entries := slices.SortedStableFunc(slices.Values(misses.Lost), func(a, b *missed.Entry) int { return len(a.Lacked) - len(b.Lacked) })
+	for _, e := range slices.Backward(entries) {
+		for _, write := range e.Lost {
+			witnesses[recorded.IndexOf(s.h, write)] = recorded.IndexOf(s.h, e.Read)
+		}
+	}
+	return witnesses
 }
 
 // countAcknowledged returns the number of acknowledged writes in the history.

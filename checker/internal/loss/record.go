@@ -13,7 +13,7 @@ type record struct {
 	// hasLog is set for a complete log, and logShowsLoss if that log lacks an acknowledged write.
 	hasLog, logShowsLoss bool
 	// unconfirmed has the keys and values of the writes that the log may lack: it has them only as uncertain, less
-	// often than they were acknowledged, or it gave their version to another value.
+	// often than they were acknowledged, or it gave their version to another write.
 	unconfirmed map[histories.Pair]bool
 }
 
@@ -33,13 +33,21 @@ func (s Finder) newRecord(order OrderFacts, log *histories.Log) record {
 		key     histories.Value
 		version histories.Version
 	}
-	values := map[versionOfKey]histories.Value{}
+	type versionedWrite struct {
+		versionOfKey
+		value histories.Value
+	}
+	// Each entry of the log confirms only one write, even if two writes got the same version and value.
+	isTaken := map[versionOfKey]bool{}
+	unmatched := map[versionedWrite]int{}
 	for i := range log.Writes {
 		pair := histories.Pair{Key: log.Writes[i].Key, Value: log.Writes[i].Value}
 		count := certain[pair]
 		if !log.Writes[i].Uncertain {
 			count++
-			values[versionOfKey{pair.Key, log.Writes[i].Version}] = pair.Value
+			version := versionOfKey{pair.Key, log.Writes[i].Version}
+			isTaken[version] = true
+			unmatched[versionedWrite{version, pair.Value}]++
 		}
 		certain[pair] = count
 	}
@@ -48,15 +56,16 @@ func (s Finder) newRecord(order OrderFacts, log *histories.Log) record {
 			pair := r.pairOf(key, write)
 			count, isLogged := certain[pair]
 			mayBeOverwritten := write.F == histories.Txn && !isLogged // by its own transaction
-			value, isTaken := values[versionOfKey{pair.Key, histories.At(write.Version)}]
+			entry := versionedWrite{versionOfKey{pair.Key, histories.At(write.Version)}, pair.Value}
 			hasVersion := key >= 0 && write.Version != histories.UnknownVersion // the keys of transactions are negative
-			hasOtherValue := hasVersion && isTaken && value != pair.Value
+			isVersionOfOtherWrite := hasVersion && isTaken[entry.versionOfKey] && unmatched[entry] == 0
 			switch {
 			case write.Outcome != histories.Happened || mayBeOverwritten:
-			case count == 0 || hasOtherValue:
+			case count == 0 || isVersionOfOtherWrite:
 				r.unconfirmed[pair] = true
 			default:
 				certain[pair]--
+				unmatched[entry]--
 			}
 		}
 	}

@@ -2,13 +2,13 @@ package loss
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
-	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/verdicts"
@@ -20,7 +20,7 @@ import (
 //
 //   - The history may have the event "store-has". It names some keys, and lists the writes to them
 //     that the store behind the nodes lacks. The store has all other writes to these keys.
-//   - For all other keys, reads must prove that a write was rolled back (package missed, and rolled_back.go).
+//   - For all other keys, reads must prove that a write was rolled back (package missed).
 //
 // Operations are given as indexes into History.Operations.
 
@@ -63,40 +63,32 @@ func newStoreRecord(h *histories.History, named map[histories.Value]bool) storeR
 	return s
 }
 
-// countLostWrites is countLosses for registers. byReads has the losses that package missed has proved.
-func (s Finder) countLostWrites(order OrderFacts, byReads map[int32]int32) (found Proven) {
-	// Reads prove a loss by the rules of rolled_back.go only if lag does not explain them.
-	mayShowRollback := len(byReads) > 0 || (order.Linearizable == verdicts.Violated && order.OrderedLag != verdicts.Holds)
-	if !mayShowRollback && len(s.h.StoreHas().Keys) == 0 {
+// countLostWrites is countLosses for registers. lost is the result of witnessesOfLosses.
+func (s Finder) countLostWrites(order OrderFacts, lost map[int32]int32) (found Proven) {
+	if len(lost) == 0 && len(s.h.StoreHas().Keys) == 0 {
 		return found
 	}
-	h := s.h.Fork()
-	spec := prepare.SpecOf(h, s.model.Object, s.given)
-	h, _ = prepare.WithDeletesAsWrites(h, &spec)
+	h := s.withDeletesAsWrites()
 	store := newStoreRecord(h, s.record.inStore)
 	found.Writes = slices.Clone(store.lost)
 	storeCoversAll := store.covers != nil && store.uncovered == 0
-	if mayShowRollback && !storeCoversAll {
-		r := findRolledBack(h, s.state.IndexOf(h, s.model, s.given))
-		maps.Insert(r.lost, maps.All(byReads))
-		found.unproven = s.keepProvenRollbacks(r, store)
-		if len(r.lost) > 0 {
-			found.Remarks = []string{r.describeFirstLoss(leaders.ScopesOf(h, s.model.ValuesAreLeaders).NamesLeaders)}
+	found.unproven = s.keepProvenRollbacks(lost, store)
+	for n, write := range slices.Sorted(maps.Keys(lost)) {
+		witness := &s.h.Operations[lost[write]]
+		if n == 0 {
+			found.Remarks = []string{s.describeFirstLoss(&h.Operations[write], &h.Operations[lost[write]])}
 		}
-		for _, write := range slices.Sorted(maps.Keys(r.lost)) {
-			read := &s.h.Operations[r.lost[write]]
-			found.Writes = append(found.Writes, write)
-			found.proofs = append(found.proofs, lackingRead{key: written.Key(read.Key), read: read, write: write})
-		}
+		found.Writes = append(found.Writes, write)
+		found.proofs = append(found.proofs, lackingRead{key: written.Key(witness.Key), read: witness, write: write})
 	}
 	slices.Sort(found.Writes)
 	acknowledged := s.countAcknowledged()
 	onlyStoreCanTell := store.covers != nil && !order.HasLog && order.OrderedLag != verdicts.Holds
-	switch lost := len(found.Writes); {
-	case lost > 0:
-		found.Count = &verdicts.Lost{Writes: lost, Acknowledged: acknowledged}
-		found.IsByStore = lost == len(store.lost)
-		found.IsLowerBound = lost < acknowledged && !storeCoversAll // reads cannot show every loss
+	switch count := len(found.Writes); {
+	case count > 0:
+		found.Count = &verdicts.Lost{Writes: count, Acknowledged: acknowledged}
+		found.IsByStore = count == len(store.lost)
+		found.IsLowerBound = count < acknowledged && !storeCoversAll // reads cannot show every loss
 	case onlyStoreCanTell && uncoveredKeysOnlyLag(h, order, store):
 		// The store has confirmed its keys, and the others show nothing worse than lag.
 		found.Count = &verdicts.Lost{Acknowledged: acknowledged}
@@ -104,7 +96,23 @@ func (s Finder) countLostWrites(order OrderFacts, byReads map[int32]int32) (foun
 	return found
 }
 
-// keepProvenRollbacks removes the writes from r.lost that only seem lost. A read that lacks a write may
+// describeFirstLoss returns a warning about the earliest lost write, whose loss the witness proves.
+func (s Finder) describeFirstLoss(write, witness *histories.Operation) string {
+	h := s.withDeletesAsWrites()
+	if leaders.ScopesOf(h, s.model.ValuesAreLeaders).NamesLeaders(write) { // as in Kafka's metadata
+		return fmt.Sprintf("the change of leader in %s counts as a lost write, since later answers lack it; the store behind the nodes may still have it", words.Event(h, write.Completed))
+	}
+	if witness.F != histories.Read { // the proof is a write that reused the version
+		return fmt.Sprintf(
+			"the first lost write has the value %s, and was acknowledged in %s with version %d; after a change of leader, %s gave that version to the write of %s",
+			h.Data.Unpack(model.Written(write)), words.Event(h, write.Completed), write.Version, words.Event(h, witness.Completed), h.Data.Unpack(model.Written(witness)))
+	}
+	return fmt.Sprintf(
+		"the first lost write has the value %s, and began in %s; the read that began in %s shows that it was rolled back to %s. More may be lost: without the system's own log, a write that was overwritten leaves no trace",
+		h.Data.Unpack(model.Written(write)), words.Place(h, write), words.Place(h, witness), h.Data.Unpack(witness.Result))
+}
+
+// keepProvenRollbacks removes the writes from lost that only seem lost. A read that lacks a write may
 // have come from an outdated cache, while the store still has the write. So a write is removed in two cases:
 //
 //   - The event "store-has" names its key. The store then overrules the reads.
@@ -112,18 +120,19 @@ func (s Finder) countLostWrites(order OrderFacts, byReads map[int32]int32) (foun
 //     returned.
 //
 // The second case trusts that the controller which acknowledged the write also stored it. That trust is
-// not given to a controller that had already been replaced, so its write stays in r.lost.
-func (s Finder) keepProvenRollbacks(r *rollbackFinder, store storeRecord) (unproven *histories.Operation) {
-	terms := r.h.Terms()
-	for _, i := range slices.Sorted(maps.Keys(r.lost)) {
-		write := &r.h.Operations[i]
+// not given to a controller that had already been replaced, so its write stays in lost.
+func (s Finder) keepProvenRollbacks(lost map[int32]int32, store storeRecord) (unproven *histories.Operation) {
+	h := s.withDeletesAsWrites()
+	terms := h.Terms()
+	for _, i := range slices.Sorted(maps.Keys(lost)) {
+		write := &h.Operations[i]
 		// One history may have both keys that hold a partition's leader and keys that hold data.
-		_, _, isLeader := words.Leadership(r.h.Data.Unpack(model.Written(write)))
+		_, _, isLeader := words.Leadership(h.Data.Unpack(model.Written(write)))
 		switch {
 		case store.covers != nil && store.covers[write.Key]:
-			delete(r.lost, i)
-		case s.model.ValuesAreLeaders && isLeader && !wentToReplacedController(r.h, write, terms):
-			delete(r.lost, i)
+			delete(lost, i)
+		case s.model.ValuesAreLeaders && isLeader && !wentToReplacedController(h, write, terms):
+			delete(lost, i)
 			if !s.record.has(written.Key(write.Key), written.Entry{Operation: write, Datum: model.Written(write)}) {
 				unproven = cmp.Or(unproven, write)
 			}

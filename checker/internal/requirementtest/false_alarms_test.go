@@ -163,17 +163,20 @@ func TestAHistoryThatShowsALossRaisesAnAlarm(t *testing.T) {
 	requireShare(t, "a read shows a loss", losses, 8)
 }
 
-// In this history, a deposed leader of a counter acknowledges three additions and later leads again. Its first answer in
-// the new term is 21, after 24 acknowledged additions.
-func TestAShortSumInTheFirstAnswerOfATermIsNoPass(t *testing.T) {
+// These histories are too rare for a small sample of seeds.
+func TestRareLossesRaiseAnAlarm(t *testing.T) {
 	t.Parallel()
-	const seed = 7002014
-	run := asyncstore.Simulate(seed)
-	c := newTrial(t, seed, run.Render(run.Recorded))
-	if !c.ShowsLoss {
-		t.Fatalf("the history shows no loss: %s", c)
-	}
-	if alarmOf(c.verdict) == "" {
-		t.Errorf("a lost write passes: %s", c)
+	for name, seed := range map[string]uint64{
+		"the first answer of a leader's new term is a short sum":        7002014,
+		"the next leader writes the lost value again, with its version": 108652,
+	} {
+		run := asyncstore.Simulate(seed)
+		c := newTrial(t, seed, run.Render(run.Recorded))
+		if !c.ShowsLoss {
+			t.Errorf("%s: the history shows no loss: %s", name, c)
+		}
+		if alarmOf(c.verdict) == "" {
+			t.Errorf("%s: a lost write passes: %s", name, c)
+		}
 	}
 }

@@ -102,6 +102,14 @@ func (x *Index) Writes(key Key) []Entry { return x.writes()[x.slotOf(key)] }
 // Reads returns the reads of a key that returned something, in order of invocation.
 func (x *Index) Reads(key Key) []Entry { return x.reads()[x.slotOf(key)] }
 
+// OnlyGrows reports whether all changes of a key are additions to a set, or to a counter that they do not lower.
+func (x *Index) OnlyGrows(key Key) bool {
+	return !slices.ContainsFunc(x.Writes(key), func(change Entry) bool {
+		amount, _ := x.h.Data.Unpack(change.Argument).AsInt()
+		return change.F != histories.Add || (x.kind == Counters && amount < 0)
+	})
+}
+
 // Register returns the table of the values of a key, or nil if the key is no register.
 func (x *Index) Register(key Key) *Register {
 	r, _ := x.objectOf(key).(*Register)
@@ -222,7 +230,8 @@ func (x *Index) FirstReads(yield func(Key, FirstRead) bool) {
 	}
 }
 
-func (x *Index) initial(key Key) histories.Datum {
+// Initial returns the state of a key before the history.
+func (x *Index) Initial(key Key) histories.Datum {
 	if key.isOfStep() {
 		return x.spec.InitialOfSteps[key.stepIndex()]
 	}
@@ -253,9 +262,9 @@ func (x *Index) newObject(key Key) object {
 	case x.kind == Sets:
 		return newSet(x.h, writes, reads())
 	case x.kind == Counters:
-		return newCounter(x.h, x.initial(key), writes, reads())
+		return newCounter(x.h, x.Initial(key), writes, reads())
 	case x.kind == Registers && !x.hasAppends(writes):
-		return newRegister(x.initial(key), writes, reads, func() []Entry { return x.earlyReads()[x.slotOf(key)] })
+		return newRegister(x.Initial(key), writes, reads, func() []Entry { return x.earlyReads()[x.slotOf(key)] })
 	case x.kind == Registers:
 		return opaqueObject{overwrites: x.registerWithoutAppends(key)}
 	}
@@ -269,7 +278,7 @@ func (x *Index) registerWithoutAppends(key Key) *Register {
 	earlyReads := func() []Entry {
 		return slices.DeleteFunc(slices.Clone(x.Reads(key)), func(read Entry) bool { return !r.isEarlyRead(read) })
 	}
-	r = newRegister(x.initial(key), writes, func() []Entry { return x.Reads(key) }, earlyReads)
+	r = newRegister(x.Initial(key), writes, func() []Entry { return x.Reads(key) }, earlyReads)
 	return r
 }
 

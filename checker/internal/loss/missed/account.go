@@ -8,7 +8,9 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
 	"github.com/stalemate-io/stalemate/internal/histories"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Input is a history, and what is known about it so far.
@@ -28,6 +30,12 @@ type Input struct {
 	// FoundStale returns the first operation with a newer state of a key, if the checks of the levels have proved
 	// that a read of the key is stale. Otherwise it returns nil.
 	FoundStale func(written.Key, *histories.Operation) *histories.Operation
+	// Linearizable and OrderedLag are the answers for these levels.
+	Linearizable, OrderedLag verdicts.Answer
+	// Registers is nil unless all keys are registers. It returns the history in which a delete is a write of nil, and its index.
+	Registers func() (*histories.History, *written.Index)
+	// Unfenced has the writes that deposed leaders acknowledged.
+	Unfenced []leaders.UnfencedWrites
 	// MaxLag is the staleness from which Account.LongStale lists a read. If it is 0, none is listed.
 	MaxLag time.Duration
 	// IsPathLinearizable has an element for each of History.Paths.
@@ -41,7 +49,13 @@ type Input struct {
 	MayBeStale func(read, first *histories.Operation, changes []written.Entry) bool
 }
 
-// Fate is what became of the writes that an entry lacks.
+// hasOnlyFreshReads reports whether no read can lack a write. With an error of the clocks, a history may count as
+// linearizable and still have an order with stale reads.
+func (in *Input) hasOnlyFreshReads() bool {
+	return in.Linearizable == verdicts.Holds && in.Orders == nil
+}
+
+// Fate is what became of the writes that an entry or a finding is about.
 type Fate int
 
 // The fates.
@@ -54,6 +68,8 @@ const (
 	// weaker, the history ends without it.
 	Abandoned
 	Unseen
+	// Split suspects that two nodes have gone separate ways, so that either may lose its writes.
+	Split
 )
 
 // IsSuspicion reports whether lag cannot explain an entry, although no loss is proven.
@@ -147,11 +163,28 @@ type Account struct {
 	LongStale []LastRead
 	// IsLeaderOnly marks the paths that only leaders serve, on which a former leader is not behind.
 	IsLeaderOnly func() []bool
-	// Splits has the first sign of a split brain on each path that shows one.
-	Splits []Split
+	// Findings has what the rules about the whole history have found, in the order of the rules.
+	Findings []Finding
 }
 
-// accountant has what the rules need besides an entry.
+// Finding is a proof or a sign of a loss that no single read shows.
+type Finding struct {
+	Fate Fate
+	// Count is the number of writes that a proof shows to be lost. If it says which write that is, Witness is the
+	// read or write that shows the loss.
+	Count          int
+	Write, Witness *histories.Operation
+	// Text describes a sign, and Remedy what would settle the question. Entry has the last read that shows it, or is nil.
+	Text, Remedy string
+	Entry        *Entry
+}
+
+// FindingsWith returns the findings that have a fate.
+func (a *Account) FindingsWith(fate Fate) []Finding {
+	return xslices.Filter(a.Findings, func(f Finding) bool { return f.Fate == fate })
+}
+
+// accountant has what the rules know about the whole history.
 type accountant struct {
 	Input
 	faults  []recorded.Fault
@@ -170,13 +203,37 @@ type accountant struct {
 	// opaque caches the reads of the keys that Index cannot interpret, since they need searches.
 	opaque map[written.Key]*growingReads
 	// appended caches the results of appendedValuesOf.
-	appended map[written.Key]*appendedValues
+	appended  map[written.Key]*appendedValues
+	rollbacks func() *rollbackFinder
+	// These come from the rules about reads, and are for the rules about the whole history. overwriting has the entries
+	// whose node has acknowledged writes without the ones that it lacks, in order.
+	overwriting           []*Entry
+	hasReadThatProvesLoss bool
 }
 
-// NewAccount lists and explains the stale reads of a history.
+// NewAccount applies the table of rules to a history.
 func NewAccount(in Input) *Account { return accountWith(in, rules) }
 
 func accountWith(in Input, table []rule) *Account {
+	a := newAccountant(in)
+	account := &Account{}
+	if !in.hasOnlyFreshReads() {
+		account, a.overwriting = a.accountForReads(table)
+	}
+	a.hasReadThatProvesLoss = len(account.Lost) > 0
+	for _, r := range table {
+		if r.ofHistory == nil {
+			continue
+		}
+		for _, found := range r.ofHistory(a) {
+			found.Fate = r.fate
+			account.Findings = append(account.Findings, found)
+		}
+	}
+	return account
+}
+
+func newAccountant(in Input) *accountant {
 	a := &accountant{Input: in, faults: recorded.Faults(in.History), writers: in.Timeline.Writers()}
 	a.successors = map[written.Key]map[*written.Write]successor{}
 	a.appended = map[written.Key]*appendedValues{}
@@ -187,38 +244,40 @@ func accountWith(in Input, table []rule) *Account {
 	}
 	a.isCache = sync.OnceValue(a.findCaches)
 	a.versionUse = sync.OnceValue(func() versionUse { return findVersionUse(in.History) })
-	account := &Account{}
-	var last, ignoring []*Entry
+	a.rollbacks = sync.OnceValue(func() *rollbackFinder { return newRollbackFinder(in.Registers()) })
+	return a
+}
+
+// accountForReads lists and explains the stale reads. overwriting is as in accountant.
+func (a *accountant) accountForReads(table []rule) (account *Account, overwriting []*Entry) {
+	account = &Account{}
+	var last []*Entry
 	var s situation // reused, since most entries are explained at once and not kept
 	for e := range a.entries {
 		s = situation{accountant: a, Entry: e}
 		s.explain(table)
-		// ignoring gets the entries whose node has acknowledged writes without the ones that it lacks.
-		isIgnoring := len(e.Lacked) > 0 && s.overwritesLackedWrite()
-		if s.Fate == Kept && e.Next != nil && !isIgnoring {
+		overwrites := len(e.Lacked) > 0 && s.overwritesLackedWrite()
+		if s.Fate == Kept && e.Next != nil && !overwrites {
 			continue
 		}
 		entry := new(s.Entry)
-		switch entry.Fate {
-		case Unexplained, Abandoned, Unseen:
-			account.Unexplained = append(account.Unexplained, entry)
-		case Lost:
+		if entry.Fate == Lost {
 			account.Lost = append(account.Lost, entry)
-		case Kept:
+		} else if entry.Fate != Kept {
+			account.Unexplained = append(account.Unexplained, entry)
 		}
 		if e.Next == nil {
 			last = append(last, entry)
 		}
-		if isIgnoring {
-			ignoring = append(ignoring, entry)
+		if overwrites {
+			overwriting = append(overwriting, entry)
 		}
 	}
-	for _, list := range [][]*Entry{account.Unexplained, account.Lost, ignoring} {
+	for _, list := range [][]*Entry{account.Unexplained, account.Lost, overwriting} {
 		slices.SortStableFunc(list, func(a, b *Entry) int { return int(a.Read.Invoked - b.Read.Invoked) })
 	}
 	account.IsLeaderOnly = sync.OnceValue(func() []bool { return leaders.LeaderOnlyPaths(a.History, false /* onlyClusterLeaders */) })
 	account.Behind = a.findBehind(last, account.IsLeaderOnly)
 	account.LongStale = a.findLongStaleLastReads()
-	account.Splits = a.findSplits(ignoring)
-	return account
+	return account, overwriting
 }

@@ -16,9 +16,10 @@
 // usually the leader of that time. A successor takes the writes after the holder. Package leaders says
 // who they are.
 //
-// Two further questions are asked of the entries: whether a node that never caught up looks stuck
-// (stuck.go), and whether two nodes went on without each other's writes (split.go). lasting.go lists
-// the nodes that end far behind.
+// Some evidence needs several reads together, or no read at all, such as a version that two writes got. The same table
+// has the rules for that, which return a [Finding].
+//
+// stuck.go asks whether a node that never caught up looks stuck, and lasting.go lists the nodes that end far behind.
 //
 // Times only limit what a rule may excuse. For example, a history may end just before a node catches
 // up, but that excuses no more than a second of lag.

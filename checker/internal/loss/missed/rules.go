@@ -9,8 +9,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// This file has the rules that decide what became of a write that some reads lack. Each rule is a method of situation,
-// which is an Entry with further facts. The rules use these terms:
+// This file has the table of all proofs and signs of a loss, and the rules that show that a write was kept. Most rules
+// are about a write that some reads lack. They are methods of situation, which is an Entry with further facts, and use
+// these terms:
 //
 //	the write    s.Write(), the first acknowledged write that the reads lack
 //	the holder   s.holder, the node on which the write depends until it is replicated, usually the leader
@@ -28,34 +29,45 @@ import (
 // Many rules end with isOnlyBehind. It requires that the key shows progress later, or that the history ends too soon
 // for that. Lag explains nothing if all reads of the key stay stale.
 
-// rule gives an entry a fate if it finds evidence for that fate. It must not rely on an earlier rule.
+// rule looks for evidence of a fate. It must not rely on an earlier rule, and has one of the two functions.
 type rule struct {
-	name    string
-	fate    Fate
-	applies func(*situation) bool
+	name string
+	fate Fate
+	// ofRead reports whether the writes that an entry lacks have the fate.
+	ofRead func(*situation) bool
+	// ofHistory finds the evidence that needs several reads together, or no read at all.
+	ofHistory func(*accountant) []Finding
 }
 
 // rules is the table. In the examples, n1 is the holder and n2 the reader, and the history begins with
-// "write 1 at n1; write 2 at n1". The proofs are in proofs.go, and the signs of a loss in signs.go.
+// "write 1 at n1; write 2 at n1". Among the rules about reads, the proofs are in proofs.go, and the signs of a loss in
+// signs.go. Each rule about the whole history has a file of its own.
 var rules = []rule{
-	{"the next leader went on without the write", Lost, (*situation).isLostAtNextLeader},
-	{"all final reads lack the write", Lost, (*situation).isLostAtFinalReads},
-	{"the system's own record decides", Kept, (*situation).isOnRecord},
-	{"a follower lags behind a healthy holder", Kept, (*situation).lagsBehindHealthyHolder},
-	{"the reader catches up", Kept, (*situation).catchesUp},
-	{"a follower had a fault of its own", Kept, (*situation).hadOwnFault},
-	{"the reader was a deposed leader", Kept, (*situation).wasDeposed},
-	{"a deposed leader catches up before it leads again", Kept, (*situation).catchesUpAfterResigning},
-	{"the writes of the key have moved away from the reader", Kept, (*situation).hasHandedOverKey},
-	{"a survivor shows the write", Kept, (*situation).isShownBySurvivor},
-	{"a successor shows the write", Kept, (*situation).isShownBySuccessor},
-	{"a leader applies its own write late", Kept, (*situation).appliesLate},
-	{"the next version builds on the write", Kept, (*situation).nextVersionFollows},
-	{"only a cache lacks the write", Kept, (*situation).isOnlyMissingFromCache},
-	{"the reader took the write back", Abandoned, (*situation).wasTakenBack},
-	{"a leader lacks the write", Abandoned, (*situation).isLackedByLeader},
-	{"the next leader lacked the write for too long", Abandoned, (*situation).isLackedBeyondLag},
-	{"no node returns the write again", Unseen, (*situation).isNeverShown},
+	{name: "the next leader went on without the write", fate: Lost, ofRead: (*situation).isLostAtNextLeader},
+	{name: "all final reads lack the write", fate: Lost, ofRead: (*situation).isLostAtFinalReads},
+	{name: "all final sums are too small", fate: Lost, ofHistory: (*accountant).findShortFinalSums},
+	{name: "all nodes went on without the write after a fault", fate: Lost, ofHistory: rollbackRule((*rollbackFinder).findLostAfterFault)},
+	{name: "the next leader reused the version", fate: Lost, ofHistory: rollbackRule((*rollbackFinder).findLostAtReusedVersions)},
+
+	{name: "the system's own record decides", fate: Kept, ofRead: (*situation).isOnRecord},
+	{name: "a follower lags behind a healthy holder", fate: Kept, ofRead: (*situation).lagsBehindHealthyHolder},
+	{name: "the reader catches up", fate: Kept, ofRead: (*situation).catchesUp},
+	{name: "a follower had a fault of its own", fate: Kept, ofRead: (*situation).hadOwnFault},
+	{name: "the reader was a deposed leader", fate: Kept, ofRead: (*situation).wasDeposed},
+	{name: "a deposed leader catches up before it leads again", fate: Kept, ofRead: (*situation).catchesUpAfterResigning},
+	{name: "the writes of the key have moved away from the reader", fate: Kept, ofRead: (*situation).hasHandedOverKey},
+	{name: "a survivor shows the write", fate: Kept, ofRead: (*situation).isShownBySurvivor},
+	{name: "a successor shows the write", fate: Kept, ofRead: (*situation).isShownBySuccessor},
+	{name: "a leader applies its own write late", fate: Kept, ofRead: (*situation).appliesLate},
+	{name: "the next version builds on the write", fate: Kept, ofRead: (*situation).nextVersionFollows},
+	{name: "only a cache lacks the write", fate: Kept, ofRead: (*situation).isOnlyMissingFromCache},
+
+	{name: "the reader took the write back", fate: Abandoned, ofRead: (*situation).wasTakenBack},
+	{name: "a leader lacks the write", fate: Abandoned, ofRead: (*situation).isLackedByLeader},
+	{name: "the next leader lacked the write for too long", fate: Abandoned, ofRead: (*situation).isLackedBeyondLag},
+	{name: "no node returns the write again", fate: Unseen, ofRead: (*situation).isNeverShown},
+	{name: "a deposed leader acknowledged the write", fate: Abandoned, ofHistory: (*accountant).findWritesOfDeposedLeaders},
+	{name: "two writers never show each other's writes", fate: Split, ofHistory: (*accountant).findSplits},
 }
 
 // isOnRecord finds that the system's own record has every lacked write that was acknowledged before the read.

@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/asyncstore"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // inputOf takes the key "recorded" to be in the system's own record.
@@ -27,6 +28,9 @@ func inputOf(t *testing.T, kind written.Kind, steps ...string) Input {
 	}
 	in.RecordOverrulesReads = func(key written.Key) bool { return h.Keys[key].String() == "recorded" }
 	in.IsOnRecord = func(key written.Key, _ written.Entry) bool { return in.RecordOverrulesReads(key) }
+	if kind == written.Registers {
+		in.Registers = func() (*histories.History, *written.Index) { return h, index }
+	}
 	in.FoundStale = func(written.Key, *histories.Operation) *histories.Operation { return nil }
 	return in
 }
@@ -49,7 +53,7 @@ func TestSwitchingOffARuleCreatesNoPass(t *testing.T) {
 		in := inputOf(t, kinds[story.Kind], story.Steps...)
 		whole := NewAccount(in)
 		for n, r := range rules {
-			if r.fate == Lost {
+			if r.fate == Lost || r.ofRead == nil {
 				continue // a proof may concern a later write than the one that an excuse shows to be kept
 			}
 			reduced := accountWith(in, without(n))
@@ -119,8 +123,8 @@ func TestEachRuleNeedsItsEvidence(t *testing.T) {
 		},
 	}
 	for n, r := range rules {
-		if r.fate.IsSuspicion() {
-			continue // see TestASuspicionNeedsASignThatLagCannotExplain
+		if r.fate.IsSuspicion() || r.ofRead == nil {
+			continue // see the next two tests
 		}
 		example, exists := examples[r.name]
 		if !exists {
@@ -135,6 +139,52 @@ func TestEachRuleNeedsItsEvidence(t *testing.T) {
 		}
 		if a := NewAccount(inputOf(t, written.Registers, example.counterexample)); len(a.Unexplained) == 0 {
 			t.Errorf("%s: the counterexample is explained", r.name)
+		}
+	}
+}
+
+// Each story is found by its rule and by no other. Its counterexample differs in one step, and has no finding.
+func TestEachRuleAboutTheWholeHistoryNeedsItsEvidence(t *testing.T) {
+	t.Parallel()
+	const (
+		added    = "a add x 1; a add x 1; final-reads; a read x 1; "
+		wentBack = "a write x 1; start-pause a; a write x 2; a read x 2; stop-pause a; a write y 5; "
+		versions = "a leads; a write x 1 version=7; b leads; "
+		deposed  = "a leads epoch=3; a write x 1; b leads epoch=4; b write x 2; a write x 3 said-role=leader said-epoch=3; "
+		apart    = "1s a write x 1; 2s b write x 2; 3s a read x 1; 4s a write x 3; "
+	)
+	examples := map[string]struct {
+		kind                  written.Kind
+		story, counterexample string
+	}{
+		"all final sums are too small":                      {written.Counters, added + "b read x 1", added + "b read x 2"},
+		"all nodes went on without the write after a fault": {written.Registers, wentBack + "a read y 5; a read x 1", wentBack + "a read x 1"},
+		"the next leader reused the version":                {written.Registers, versions + "b write x 2 version=7", versions + "b write x 2 version=8"},
+		"a deposed leader acknowledged the write":           {written.Registers, deposed + "a read x 3", deposed + "b read x 3"},
+		"two writers never show each other's writes":        {written.Registers, apart + "5s b read x 2; 6s b write x 4", apart + "5s b read x 3; 6s b write x 4"},
+	}
+	for n, r := range rules {
+		if r.ofHistory == nil {
+			continue
+		}
+		example, exists := examples[r.name]
+		if !exists {
+			t.Fatalf("the rule %q has no example", r.name)
+		}
+		findingsOf := func(story string, table []rule) []Finding {
+			in := inputOf(t, example.kind, story)
+			in.Linearizable = verdicts.Violated
+			in.Unfenced = in.Timeline.UnfencedWrites()
+			return accountWith(in, table).Findings
+		}
+		if found := findingsOf(example.story, rules); len(found) != 1 || found[0].Fate != r.fate {
+			t.Errorf("%s: got %+v, want one finding with the fate %d", r.name, found, r.fate)
+		}
+		if found := findingsOf(example.story, without(n)); len(found) > 0 {
+			t.Errorf("%s: another rule finds %+v", r.name, found)
+		}
+		if found := findingsOf(example.counterexample, rules); len(found) > 0 {
+			t.Errorf("%s: the counterexample has %+v", r.name, found)
 		}
 	}
 }
@@ -213,7 +263,7 @@ func TestASplitNeedsTwoSidesThatGoOnApart(t *testing.T) {
 		"4.5s a read x 3; 5s b read x 2":                                     false, // b takes no further write
 		"4.2s c write y 1; 4.5s a read y 1; 20s b read x 2; 21s b write x 4": false,
 	} {
-		if split := NewAccount(inputOf(t, written.Registers, begun+steps)).Splits; (len(split) > 0) != want {
+		if split := NewAccount(inputOf(t, written.Registers, begun+steps)).FindingsWith(Split); (len(split) > 0) != want {
 			t.Errorf("%s: got %+v, want a split: %v", steps, split, want)
 		}
 	}

@@ -59,7 +59,8 @@ func (s *situation) explain(table []rule) {
 	}
 	s.OwnWrite = s.findOwnWrite()
 	for _, r := range table {
-		if (s.Fate == Unexplained || r.fate == Lost) && r.applies(s) {
+		isWanted := r.ofRead != nil && (s.Fate == Unexplained || r.fate == Lost)
+		if isWanted && r.ofRead(s) {
 			s.Fate = r.fate
 		}
 	}

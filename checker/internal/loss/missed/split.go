@@ -1,19 +1,17 @@
 package missed
 
 import (
+	"fmt"
+	"github.com/stalemate-io/stalemate/internal/words"
 	"slices"
 	"time"
 )
 
-// Split is a time in which two nodes acknowledged writes, and each went on without the other's:
+// A split is a time in which two nodes acknowledged writes, and each went on without the other's:
 //
 //	write 1 at n1; read nil at n2; write 2 at n2; read 1 at n1; write 3 at n1; read 2 at n2
 //
 // One order explains these reads, so they look like lag. But nothing shows that the nodes are connected.
-type Split struct {
-	// First and Last are the first and the last entry of that time. Their nodes may be the same.
-	First, Last *Entry
-}
 
 // minSplitLength is longer than two nodes that forward their writes usually take to see each other's.
 const minSplitLength = int64(2 * time.Second)
@@ -34,16 +32,15 @@ func (s *situation) overwritesLackedWrite() bool {
 	return s.writesKeyBefore(s.until()) // each key may have a leader of its own
 }
 
-// findSplits returns, for each path, the first split that lasts for minSplitLength. It takes
-// the entries for which overwritesLackedWrite is true, in order.
-func (a *accountant) findSplits(entries []*Entry) (splits []Split) {
+// findSplits returns, for each path, the first split that lasts for minSplitLength, with its last entry.
+func (a *accountant) findSplits() (splits []Finding) {
 	// A period ends as soon as one of the two nodes returns a write of another node.
 	type period struct {
 		first, last *Entry
 		isMutual    bool
 	}
 	periods := map[[2]int16]*period{}
-	for _, e := range entries {
+	for _, e := range a.overwriting {
 		pair := [2]int16{min(e.Read.Node, e.Write().Node), max(e.Read.Node, e.Write().Node)}
 		found := periods[pair]
 		hasFollowed := func(node int16) bool {
@@ -55,10 +52,22 @@ func (a *accountant) findSplits(entries []*Entry) (splits []Split) {
 		}
 		found.last = e
 		found.isMutual = found.isMutual || e.Read.Node != found.first.Read.Node
-		isNewPath := !slices.ContainsFunc(splits, func(s Split) bool { return s.Last.Read.Path == e.Read.Path })
+		isNewPath := !slices.ContainsFunc(splits, func(s Finding) bool { return s.Entry.Read.Path == e.Read.Path })
 		if isNewPath && found.isMutual && timeBetween(found.first.Write().Return, e.Read.Call) >= minSplitLength {
-			splits = append(splits, Split{First: found.first, Last: e})
+			splits = append(splits, a.describeSplit(found.first, e))
 		}
 	}
 	return splits
+}
+
+func (a *accountant) describeSplit(first, last *Entry) Finding {
+	h := a.History
+	write := first.Write()
+	text := fmt.Sprintf("%s and %s both acknowledged writes from %s to %s, and neither returned any of the other's, which looks like a split brain",
+		a.nodeOf(write), a.nodeOf(first.Read), words.MomentIn(h, write.Return, write.Completed), words.MomentIn(h, last.Read.Return, last.Read.Completed))
+	split := Finding{Entry: last, Text: text}
+	if len(h.Terms()) == 0 {
+		split.Remedy = "to tell, record which node leads"
+	}
+	return split
 }

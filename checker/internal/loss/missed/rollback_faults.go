@@ -1,4 +1,4 @@
-package loss
+package missed
 
 import (
 	"slices"
@@ -7,9 +7,9 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 )
 
-// This file has one of the rules by which rollbackFinder (rolled_back.go) proves that an acknowledged
+// This file has one of the rules by which rollbackFinder (rollback.go) proves that an acknowledged
 // write is lost. It applies while the system is still running, so it must rule out that a node merely
-// lags. rolled_back_progress.go explains how.
+// lags. rollback_progress.go explains how.
 //
 // r.values gives the value of each read, with two positions in the history. The value's write was sent
 // at the position Begun, and had certainly taken effect by the position Known. So a value a is
@@ -30,7 +30,7 @@ import (
 // The read of y shows that n1 is past the write of 2, and yet n1 no longer has that value. Without
 // the read of y, n1 might still be replaying its log. A compare-and-set that succeeds on the old
 // value 1 shows the same as the read of y: the system has gone on without the write of 2.
-func (r *rollbackFinder) findLostAfterFault() {
+func (r *rollbackFinder) findLostAfterFault() lostWrites {
 	// lastRead is the last read of a register at one node and path, with the node's progress at that read.
 	type lastRead struct {
 		at             recorded.NodeAndPath
@@ -40,6 +40,7 @@ func (r *rollbackFinder) findLostAfterFault() {
 		last       []lastRead
 		wentBackAt int32 // the position at which a node last took back a write; 0 if none did
 	}
+	lost := lostWrites{}
 	faults := recorded.Faults(r.h)
 	registers := make([]register, len(r.h.Keys))
 	progressReads := newestReads{}
@@ -84,8 +85,9 @@ func (r *rollbackFinder) findLostAfterFault() {
 		//   - No later read may have returned it.
 		wentOnAt := max(progress, r.lastSwaps[r.values[newest].Write])
 		isReadAgain := func(write *written.Write) bool { return write.LastRead > op.Invoked }
-		r.markLost(newest, min(reg.wentBackAt, wentOnAt), isReadAgain)
+		r.markLost(lost, newest, min(reg.wentBackAt, wentOnAt), isReadAgain)
 	}
+	return lost
 }
 
 // tookBackOwnWrite takes two reads of one key at one node. It reports whether the first returned a

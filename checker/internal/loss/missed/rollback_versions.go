@@ -1,4 +1,4 @@
-package loss
+package missed
 
 import (
 	"slices"
@@ -10,7 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// This file has one of the rules by which rollbackFinder (rolled_back.go) proves that an acknowledged
+// This file has one of the rules by which rollbackFinder (rollback.go) proves that an acknowledged
 // write is lost. Writes are given as indexes into History.Operations.
 
 // findLostAtReusedVersions finds the writes whose version a later leader gave to another write, as
@@ -23,7 +23,7 @@ import (
 //
 // A version is a place in the order of a key's writes, and only one write can keep it. So the write of
 // 1 is lost. This rule needs no read, so it also finds the writes that were overwritten at once.
-func (r *rollbackFinder) findLostAtReusedVersions() {
+func (r *rollbackFinder) findLostAtReusedVersions() lostWrites {
 	// A term is the period in which one node leads. Group the terms by what was led.
 	terms := map[histories.Value][]histories.Term{}
 	all := r.h.Terms()
@@ -31,12 +31,13 @@ func (r *rollbackFinder) findLostAtReusedVersions() {
 		terms[t.Key] = append(terms[t.Key], t)
 	}
 	if len(terms) == 0 {
-		return
+		return nil
 	}
 	// A key follows either a leader of its own, as a partition does, or the leader of the cluster.
 	// scopes knows which.
 	const valuesAreLeaders = false // the values are users' data, not Kafka's metadata about leaders
 	scopes := leaders.ScopesOfTerms(r.h, all, valuesAreLeaders)
+	lost := lostWrites{}
 	for key, writes := range r.writes {
 		termsOfKey := terms[scopes.LedKeyFor(written.Key(key))]
 		writeByVersion := map[int64]int32{}
@@ -48,12 +49,13 @@ func (r *rollbackFinder) findLostAtReusedVersions() {
 				clear(writeByVersion)
 			case write.Version == histories.UnknownVersion: // nothing to compare
 			case isReused:
-				writeByVersion[write.Version] = r.markLoserOfVersion(termsOfKey, earlier, i)
+				writeByVersion[write.Version] = r.markLoserOfVersion(lost, termsOfKey, earlier, i)
 			default:
 				writeByVersion[write.Version] = i
 			}
 		}
 	}
+	return lost
 }
 
 // markLoserOfVersion takes two writes that received the same version, and the terms of their key's
@@ -63,7 +65,7 @@ func (r *rollbackFinder) findLostAtReusedVersions() {
 //   - The winner's term directly follows the loser's, as in the example above.
 //   - The values differ. Equal values may be one write that was retried.
 //   - The loser's value did not come back after yet another takeover.
-func (r *rollbackFinder) markLoserOfVersion(terms []histories.Term, first, second int32) (winner int32) {
+func (r *rollbackFinder) markLoserOfVersion(lost lostWrites, terms []histories.Term, first, second int32) (winner int32) {
 	loser := first
 	winner = second
 	if r.termOfWriter(terms, first) > r.termOfWriter(terms, second) { // a deposed leader acknowledged the second
@@ -78,8 +80,8 @@ func (r *rollbackFinder) markLoserOfVersion(terms []histories.Term, first, secon
 	// The loser may have survived after all, if a read returned its value after the winner's term had
 	// ended. LastRead is the position of the last read of the value.
 	cameBack := newTerm+1 < len(terms) && r.values[loser].LastRead > terms[newTerm+1].Began.Position
-	if _, isMarked := r.lost[loser]; !isMarked && !cameBack {
-		r.lost[loser] = winner
+	if _, isMarked := lost[loser]; !isMarked && !cameBack {
+		lost[loser] = winner
 	}
 	return winner
 }

@@ -1,16 +1,14 @@
-package loss
+package missed
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"sort"
 
-	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
-	"github.com/stalemate-io/stalemate/internal/words"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // This file proves from the clients' history alone that acknowledged writes to registers are lost.
@@ -18,34 +16,12 @@ import (
 // Operations are given as indexes into History.Operations. Operation.Invoked and Operation.Completed
 // are positions: the numbers of events in the history, which order them in real time.
 
-// describeFirstLoss returns a warning about the earliest lost write. r is the result of
-// findRolledBack, and must have found a loss. namesLeaders reports whether an operation writes
-// the name of a leader, as in Kafka's metadata, in which case the warning speaks of a change of
-// leader.
-func (r *rollbackFinder) describeFirstLoss(namesLeaders func(*histories.Operation) bool) string {
-	first := slices.Min(slices.Collect(maps.Keys(r.lost)))
-	h := r.h
-	write := &h.Operations[first]
-	read := &h.Operations[r.lost[first]]
-	if namesLeaders(write) {
-		return fmt.Sprintf("the change of leader in %s counts as a lost write, since later answers lack it; the store behind the nodes may still have it", words.Event(h, write.Completed))
-	}
-	if read.F != histories.Read { // the proof is a write that reused the version
-		return fmt.Sprintf(
-			"the first lost write has the value %s, and was acknowledged in %s with version %d; after a change of leader, %s gave that version to the write of %s",
-			h.Data.Unpack(model.Written(write)), words.Event(h, write.Completed), write.Version, words.Event(h, read.Completed), h.Data.Unpack(model.Written(read)))
-	}
-	return fmt.Sprintf(
-		"the first lost write has the value %s, and began in %s; the read that began in %s shows that it was rolled back to %s. More may be lost: without the system's own log, a write that was overwritten leaves no trace",
-		h.Data.Unpack(model.Written(write)), words.Place(h, write), words.Place(h, read), h.Data.Unpack(read.Result))
-}
-
 // rollbackFinder finds writes to registers that were rolled back. Consider this history:
 //
 //	write x 1; write x 2; read x 1
 //
 // The read does not prove that the 2 is lost. The node may lag, answer from a cache, or still be
-// replaying its log. So a write counts as lost only with further evidence. Package missed has the proofs that
+// replaying its log. So a write counts as lost only with further evidence. proofs.go has the rules that
 // rest on one stale read. These two need more, or no read at all:
 //
 //   - findLostAfterFault: after a fault, the node that acknowledged the write goes back to an older
@@ -65,26 +41,41 @@ type rollbackFinder struct {
 	// value. A successful "cas 1 to 3" shows that the system went on from the value 1.
 	// findLostAfterFault uses that as evidence that a newer write of 2 was dropped.
 	lastSwaps map[*written.Write]int32
-	// lost is the result. It maps each lost write to a read or write that proves the loss.
-	lost map[int32]int32
 	// disruptions is indexed by node. findDisruptions fills it in before the rules run.
 	disruptions [][]histories.Moment
 }
 
-// findRolledBack applies all rules of rollbackFinder. The result's field lost has the writes that
-// were rolled back.
-func findRolledBack(h *histories.History, index *written.Index) *rollbackFinder {
-	r := &rollbackFinder{h: h, writes: make([][]int32, len(h.Keys)), lost: map[int32]int32{}, lastSwaps: map[*written.Write]int32{}}
-	if len(h.FaultSpans()) == 0 && len(h.Terms()) <= 1 { // both rules need a fault or a change of leader
-		return r
+// lostWrites maps each lost write to a read or write that proves the loss.
+type lostWrites map[int32]int32
+
+// rollbackRule turns a method of rollbackFinder into a rule of the table.
+func rollbackRule(find func(*rollbackFinder) lostWrites) func(*accountant) []Finding {
+	return func(a *accountant) (found []Finding) {
+		hadTrouble := len(a.History.FaultSpans()) > 0 || len(a.History.Terms()) > 1
+		if a.Registers == nil || !hadTrouble || a.doesLagExplainAllReads() {
+			return nil
+		}
+		lost := find(a.rollbacks())
+		for _, write := range slices.Sorted(maps.Keys(lost)) {
+			found = append(found, Finding{Count: 1, Write: &a.History.Operations[write], Witness: &a.History.Operations[lost[write]]})
+		}
+		return found
 	}
+}
+
+// doesLagExplainAllReads reports whether no read calls for a rollback as its explanation.
+func (a *accountant) doesLagExplainAllReads() bool {
+	onlyLags := a.Linearizable != verdicts.Violated || a.OrderedLag == verdicts.Holds
+	return onlyLags && !a.hasReadThatProvesLoss
+}
+
+func newRollbackFinder(h *histories.History, index *written.Index) *rollbackFinder {
+	r := &rollbackFinder{h: h, writes: make([][]int32, len(h.Keys)), lastSwaps: map[*written.Write]int32{}}
 	r.values = make([]written.State, len(h.Operations))
 	for i := range int32(len(h.Operations)) {
 		r.addOperation(index, i)
 	}
 	r.findDisruptions()
-	r.findLostAfterFault()
-	r.findLostAtReusedVersions()
 	return r
 }
 
@@ -120,18 +111,18 @@ func (r *rollbackFinder) addOperation(index *written.Index, i int32) {
 // The function survived lets the calling rule say that a write was not lost. markLost goes from the
 // newest write backwards, and stops at the first survivor: if the 3 survived, the 2 may simply have
 // been overwritten. It also stops at a write that is already marked.
-func (r *rollbackFinder) markLost(read, before int32, survived func(*written.Write) bool) {
+func (r *rollbackFinder) markLost(lost lostWrites, read, before int32, survived func(*written.Write) bool) {
 	writes := r.writes[r.h.Operations[read].Key]
 	n := sort.Search(len(writes), func(i int) bool { return r.h.Operations[writes[i]].Invoked > before })
 	for _, i := range slices.Backward(writes[:n]) {
 		write := r.values[i].Write
-		_, isMarked := r.lost[i]
+		_, isMarked := lost[i]
 		isNewerThanRead := write.Begun > r.values[read].Known
 		if isMarked || !isNewerThanRead || survived(write) {
 			return
 		}
 		if write.Completed < before {
-			r.lost[i] = read
+			lost[i] = read
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package loss
+package missed
 
 import (
 	"fmt"
@@ -7,12 +7,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker/internal/catalog"
-	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 func TestWhatUpsetsANodeBetweenTwoReads(t *testing.T) {
@@ -74,14 +73,11 @@ func TestOnlyWritesThatWereDiscardedAreCalledLost(t *testing.T) {
 		}
 		replicate()
 		steps = append(steps, "final-reads", fmt.Sprint("n0 read k0 ", state[0][0]), fmt.Sprint("n1 read k0 ", state[1][0]))
-		h := script.History(t, steps...)
-		_, s, err := prepare.NewSpec(h, &prepare.Options{Model: catalog.Register.AsModel()})
-		if err != nil {
-			t.Fatal(err)
-		}
-		for write := range findRolledBack(h, written.NewIndex(h, catalog.Register.RolesIn(h), written.Registers, s)).lost {
+		in := inputOf(t, written.Registers, steps...)
+		in.Linearizable = verdicts.Violated
+		for _, proof := range NewAccount(in).FindingsWith(Lost) {
 			found++
-			if value, _ := h.Data.Unpack(h.Operations[write].Argument).AsInt(); !discarded[value] {
+			if value, _ := in.History.Data.Unpack(proof.Write.Argument).AsInt(); !discarded[value] {
 				t.Fatalf("seed %d: %d was kept: %s", seed, value, strings.Join(steps, "; "))
 			}
 		}

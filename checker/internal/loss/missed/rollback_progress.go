@@ -1,4 +1,4 @@
-package loss
+package missed
 
 import (
 	"cmp"
@@ -10,7 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
 
-// This file helps rollbackFinder (rolled_back.go) to rule out that a node merely lags:
+// This file helps rollbackFinder (rollback.go) to rule out that a node merely lags:
 //
 //	write x 2    acknowledged in event 10
 //	write y 5    sent in event 20
