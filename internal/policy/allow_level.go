@@ -1,7 +1,6 @@
 package policy
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/internal/algorithms/xslices"
@@ -65,10 +64,9 @@ func (j *judge) applyAllowancesToLevel(f *Finding, set *readSet) {
 	f.reportRemainder(rest, allowed)
 }
 
-// reportRemainder rewrites a finding that its AllowedKinds do not excuse, so that it shows only what remains, as in "you
-// allow A, but not B". The finding gets its own copy of f.Reads, since other findings share the original.
+// reportRemainder gives a finding that its AllowedKinds do not excuse the answer for what remains, as in "you allow A,
+// but not B".
 func (f *Finding) reportRemainder(rest remainder, allowed []verdicts.Kind) {
-	reads := *f.Reads
 	forbidden := slices.DeleteFunc(Breaking(f.Level, rest.reads), func(k verdicts.Kind) bool { return slices.Contains(allowed, k) })
 	objection := rest.reason
 	switch {
@@ -77,17 +75,10 @@ func (f *Finding) reportRemainder(rest remainder, allowed []verdicts.Kind) {
 	case len(forbidden) > 0:
 		objection = "not " + Names(forbidden, ", ")
 		f.Kinds = forbidden
-		reads.Anomalies = slices.DeleteFunc(slices.Clone(rest.reads.Anomalies), func(a verdicts.Anomaly) bool { return !slices.Contains(forbidden, a.Kind) })
-		reads.AnomalyCounts = maps.Clone(f.Reads.AnomalyCounts)
-		for _, kind := range forbidden {
-			reads.AnomalyCounts[kind] = rest.reads.AnomalyCounts[kind]
-		}
+		f.Reads = rest.reads // which has the proofs of these kinds
 	}
 	f.Answer = rest.answer
 	f.Why = "you allow " + Names(f.AllowedKinds, ", ") + ", but " + objection
-	reads.Reason = f.Why
-	reads.ReasonBesidesLoss = f.Why
-	f.Reads = &reads
 }
 
 // narrowerKinds lists the special cases of some kinds. For example, an anomaly that is reported as

@@ -54,7 +54,11 @@ func (j *Judged) requirementClause(r *policy.Finding) string {
 	case r != j.Ruling.Deciding(v):
 		return r.Why
 	case r.Answer == verdicts.Undecided && r.Level != "" && v.LostText() != "": // the final reason repeats the line on the loss
-		return r.Asked + j.onPaths([]string{r.Path}) + " is undecided: " + cmp.Or(WithoutLost(r.Reads), r.Why)
+		why := r.Why
+		if len(r.AllowedKinds) == 0 {
+			why = cmp.Or(WithoutLost(r.Reads), why)
+		}
+		return r.Asked + j.onPaths([]string{r.Path}) + " is undecided: " + why
 	}
 	return j.Final().Reason
 }

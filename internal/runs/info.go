@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/stored/migrate"
+	"github.com/stalemate-io/stalemate/internal/verdicts"
 )
 
 // Version is the version of run.json that this package writes. Package migrate upgrades earlier ones.
@@ -150,6 +151,16 @@ type NotRestarted struct {
 // Warn adds warnings to Notes.
 func (i *Info) Warn(notes ...histories.Note) {
 	i.Notes = slices.Concat(i.Notes, notes)
+}
+
+// HasNote reports whether Notes has a warning with this code.
+func (i *Info) HasNote(code verdicts.Code) bool {
+	return slices.ContainsFunc(i.Notes, func(n histories.Note) bool { return n.Code == code })
+}
+
+// EndedAtViolation reports whether the run left time unused, because it was certain to fail.
+func (i *Info) EndedAtViolation() bool {
+	return i.HasNote(verdicts.CodeStoppedEarly) || i.HasNote(verdicts.CodeEndedAtFailure)
 }
 
 // ReadOptions returns the options for reading the run's history.

@@ -35,8 +35,7 @@ var faultPlanFlags = []string{"schedule", "trouble", "fault-every", "fault-for",
 // from a crash image, or if no fault can depose a leader in this cluster.
 func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, info *runs.Info, v *verdicts.Verdict) string {
 	testedStaleLeader := reports.Untested(v) == ""
-	wasStopped := v.Warns(verdicts.CodeStoppedEarly) || v.Warns(verdicts.CodeEndedAtFailure)
-	if testedStaleLeader || wasStopped || x.CrashImage != "" {
+	if testedStaleLeader || info.EndedAtViolation() || x.CrashImage != "" {
 		return ""
 	}
 	if v.Warns(verdicts.CodeSingleBroker) { // a single broker cannot be replaced, so suggest a larger cluster

@@ -57,7 +57,7 @@ func (s failureStreak) showsNodeDown(end int64) bool {
 // the run has already reported such nodes itself.
 func nodesDownDoubts(info *runs.Info, h *histories.History) (notes []verdicts.Note) {
 	spans := h.FaultSpans()
-	if len(spans) == 0 || hasNote(info, verdicts.CodeNodesDown) || len(info.NotRestarted) > 0 {
+	if len(spans) == 0 || info.HasNote(verdicts.CodeNodesDown) || len(info.NotRestarted) > 0 {
 		return nil
 	}
 	var lastFaultEnd int32 // a position in the history, as is op.Invoked

@@ -54,16 +54,10 @@ func noRecoveryWarnings(info *runs.Info, t *verdicts.Tested) []verdicts.Note {
 // newNoteWithAdvice returns a note that ends with advice on how to test more. A run that ended early gets no such advice,
 // since it did not use the time that it had.
 func newNoteWithAdvice(info *runs.Info, code verdicts.Code, text, advice string) verdicts.Note {
-	wasStopped := hasNote(info, verdicts.CodeStoppedEarly) || hasNote(info, verdicts.CodeEndedAtFailure)
-	if info.Outcome != runs.Finished || wasStopped {
+	if info.Outcome != runs.Finished || info.EndedAtViolation() {
 		return newNote(code, text)
 	}
 	return newNote(code, runs.WithAdvice(text, advice))
-}
-
-// hasNote reports whether run.json has a warning with this code.
-func hasNote(info *runs.Info, code verdicts.Code) bool {
-	return slices.ContainsFunc(info.Notes, func(n verdicts.Note) bool { return n.Code == code })
 }
 
 // neverResumedDoubts returns a doubt if writes did not resume after the faults.
@@ -113,7 +107,7 @@ func noFaultDoubts(info *runs.Info, t *verdicts.Tested) (doubts []verdicts.Note)
 	// injected.
 	case len(t.Faults) > 0:
 		doubts = append(doubts, newNote(verdicts.CodeNoFault, "no fault took effect: "+t.Faults[0].Why+"; choose other faults, or make the nodes use only the addresses and folders that stalemate gives them"))
-	case hasNote(info, verdicts.CodeStoppedEarly):
+	case info.HasNote(verdicts.CodeStoppedEarly):
 		doubts = append(doubts, newNote(verdicts.CodeNoFault, "the run was stopped before its first fault"))
 	case info.Outcome == runs.Finished:
 		text := fmt.Sprintf("no fault was injected, although --%s %s was requested", setting, requested)

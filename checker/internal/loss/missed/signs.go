@@ -34,32 +34,48 @@ func (s *situation) isLackedBeyondLag() bool {
 	return s.lacksWriteForCertain() && !hadOwnFault
 }
 
-// mayOnlyFollow reports whether a reader that has acknowledged writes may still be a follower. Unless the history names
-// leaders, it may have forwarded them, have been replaced since, or lead only other keys.
+// mayOnlyFollow reports whether a reader that has acknowledged writes may still be a follower. It counts as the leader
+// only if nothing shows that another node led at the time of the read.
 func (s *situation) mayOnlyFollow() bool {
-	saysItFollows := s.History.RoleAnswerOf(s.Read).Role == histories.FollowerRole
-	if saysItFollows && !s.nodes.HasLedAfter(s.holder, s.Read) {
-		return true
-	}
+	saysItFollows := s.History.RoleAnswerOf(s.Read).Role == histories.FollowerRole && !s.nodes.HasLedAfter(s.holder, s.Read)
 	last := s.Write()
 	for write := range s.Acknowledged {
 		last = write
 	}
-	if s.nodes.NamesLeaders() {
-		// A sum does not show which additions it lacks, so the reader's successor may have made them all.
-		holder := s.nodes.HolderOf(last)
-		isLaterLeader := holder.Node != s.nodeOf(s.Read) && !s.nodes.HasSameHolder(s.holder, s.Write(), last)
-		isReplaced := isLaterLeader && !s.nodes.HasLedAfter(holder, s.Read)
-		wasShortAsLeader := len(s.nodes.Acks(s.Read.Node, s.First.Completed, s.Read.Invoked)) > 0
-		return s.Kind == written.Counters && isReplaced && !wasShortAsLeader
+	switch {
+	case saysItFollows:
+		return true
+	case s.nodes.NamesLeaders():
+		return s.mayLackOnlyAdditionsOfSuccessor(last)
+	case last.Node == s.Read.Node:
+		return s.mayHaveForwardedLastWrite()
 	}
-	if last.Node == s.Read.Node {
-		isOtherNode := func(write written.Entry) bool { return write.Node != s.Read.Node }
-		return s.lag() < briefLag && slices.ContainsFunc(s.Index.Writes(s.Key), isOtherNode)
-	}
-	wasReplaced := len(s.nodes.Acks(s.Read.Node, last.Invoked+1, s.Read.Completed)) == 0
-	leadsOtherKeys := s.History.OrderedPerKey()[s.Read.Path] && !s.writesKeyBefore(s.Read.Completed)
-	return wasReplaced || leadsOtherKeys
+	return !s.hasTakenOverAfter(last)
+}
+
+// mayLackOnlyAdditionsOfSuccessor finds a deposed leader of a counter. A sum does not show which additions it lacks, so
+// the reader's successor may have made them all:
+//
+//	n1 leads; add 1 at n1; n2 leads; add 1 at n2; n3 leads; add 1 at n3; read 2 at n2
+func (s *situation) mayLackOnlyAdditionsOfSuccessor(last *histories.Operation) bool {
+	holder := s.nodes.HolderOf(last)
+	isLaterLeader := holder.Node != s.nodeOf(s.Read) && !s.nodes.HasSameHolder(s.holder, s.Write(), last)
+	isReplaced := isLaterLeader && !s.nodes.HasLedAfter(holder, s.Read)
+	wasShortAsLeader := len(s.nodes.Acks(s.Read.Node, s.First.Completed, s.Read.Invoked)) > 0
+	return s.Kind == written.Counters && isReplaced && !wasShortAsLeader
+}
+
+// mayHaveForwardedLastWrite finds a node that briefly lacks its own write, of a key that other nodes write too.
+func (s *situation) mayHaveForwardedLastWrite() bool {
+	isOtherNode := func(write written.Entry) bool { return write.Node != s.Read.Node }
+	return s.lag() < briefLag && slices.ContainsFunc(s.Index.Writes(s.Key), isOtherNode)
+}
+
+// hasTakenOverAfter reports whether the reader acknowledged a write between another node's write and the read. If each
+// key has an order of its own, it may also have a leader of its own, and only a write of that key counts.
+func (s *situation) hasTakenOverAfter(write *histories.Operation) bool {
+	mayLeadOnlyOtherKeys := s.History.OrderedPerKey()[s.Read.Path] && !s.writesKeyBefore(s.Read.Completed)
+	return len(s.nodes.Acks(s.Read.Node, write.Invoked+1, s.Read.Completed)) > 0 && !mayLeadOnlyOtherKeys
 }
 
 // writesKeyBefore reports whether the reader acknowledged a write of the key that was sent after the lacked write, and
