@@ -79,11 +79,12 @@ func recoverFromLastImage(t *testing.T, words string, pass int, majorityFirst bo
 }
 
 // etcd keeps its addresses in its files, PostgreSQL runs as another user, and ZooKeeper's clients cache the keys.
+// PostgreSQL gets registers, since a healthy primary and its standby may show transactions in opposite orders.
 func TestCorrectServersRecoverFromAnImage(t *testing.T) {
 	for words, majorityFirst := range map[string]bool{
 		"etcd election-timeout=300ms":         true,
 		"zookeeper size=3 tick-time=250ms":    true,
-		"postgres":                            false,
+		"postgres workload=register":          false,
 		"kraft workload=leadership":           true,
 		"redis wait=2 set=appendfsync=always": false,
 	} {
