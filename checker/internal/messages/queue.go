@@ -63,8 +63,25 @@ func (lists *matcher) match(h *histories.History, m queued) (from, left []int32)
 			left = append(left, i)
 		}
 	}
+	if n := deliveryBeforeRetry(h, m, from); len(left) == 1 && n >= 0 {
+		from[n] = left[0]
+		left = left[:0]
+	}
 	*lists = matcher{free, from, left}
 	return from, left
+}
+
+// deliveryBeforeRetry returns the index of a delivery that also counts for the retry of its enqueue, or -1:
+//
+//	enqueue 1, which times out; dequeue 1; enqueue 1
+//
+// A queue may drop the retry as a duplicate. But a value that is acknowledged twice stands for several messages.
+func deliveryBeforeRetry(h *histories.History, m queued, from []int32) int {
+	isAcknowledged := func(put int32) bool { return h.Operations[put].Outcome == histories.Happened }
+	if xslices.Count(m.puts, isAcknowledged) != 1 {
+		return -1
+	}
+	return slices.IndexFunc(from, func(put int32) bool { return put != model.NoOp && h.Operations[put].Outcome == histories.Unknown })
 }
 
 // queue records what happened to a queue.

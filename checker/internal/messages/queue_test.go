@@ -154,6 +154,19 @@ func queueLevels(h *histories.History) map[checker.Level]checker.Answer {
 	}
 	best := map[checker.Level]checker.Answer{checker.None: checker.Holds, checker.OrderedLag: checker.Violated, checker.AtMostOnce: checker.Violated, checker.AtLeastOnce: checker.Violated, checker.ExactlyOnce: checker.Violated}
 	used := make([]bool, len(puts))
+	// The only acknowledged enqueue of a value may repeat one of unknown outcome, whose delivery then counts for both.
+	isRetry := func(retry int) (wasDelivered bool) {
+		for i, put := range puts {
+			if i == retry || put.Argument != puts[retry].Argument {
+				continue
+			}
+			if put.Outcome == histories.Happened {
+				return false
+			}
+			wasDelivered = wasDelivered || (used[i] && put.Outcome == histories.Unknown)
+		}
+		return wasDelivered
+	}
 	var assign func(n int, unsent, twice, failed bool)
 	assign = func(n int, unsent, twice, failed bool) {
 		if n < len(taken) {
@@ -173,7 +186,7 @@ func queueLevels(h *histories.History) map[checker.Level]checker.Answer {
 		}
 		var absent []histories.Operation
 		for i, put := range puts {
-			if !used[i] && put.Outcome == histories.Happened {
+			if !used[i] && put.Outcome == histories.Happened && !isRetry(i) {
 				absent = append(absent, put)
 			}
 		}

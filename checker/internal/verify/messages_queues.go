@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sort"
+	"sync"
 
 	"github.com/stalemate-io/stalemate/internal/histories"
 )
@@ -45,6 +46,8 @@ type Queues struct {
 	subscriptions [][]subscription // by queue
 	// enqueueCounts is by queue. numberOf says for each enqueue how many came before it in its queue.
 	enqueueCounts, numberOf []int32
+	// attempts returns the result of enqueuesByValue, which few histories need.
+	attempts func() map[queuedValue][]*histories.Operation
 }
 
 // ReplayQueues confirms ordered lag: a client had begun to enqueue each message before its delivery ended. It also
@@ -53,6 +56,7 @@ func ReplayQueues(h *histories.History, takings []Taking) (*Queues, error) {
 	q := &Queues{
 		h: h, subscriptions: make([][]subscription, len(h.Keys)),
 		enqueueCounts: make([]int32, len(h.Keys)), numberOf: make([]int32, len(h.Operations)),
+		attempts: sync.OnceValue(func() map[queuedValue][]*histories.Operation { return enqueuesByValue(h) }),
 	}
 	for i := range h.Operations {
 		if op := &h.Operations[i]; op.F == histories.Enqueue {
@@ -167,7 +171,7 @@ func (q *Queues) addTaking(t Taking, unused unusedDeliveries) bool {
 	enqueue := &q.h.Operations[t.Enqueue]
 	taker := &q.h.Operations[t.Taker]
 	isPair := enqueue.F == histories.Enqueue && q.takes(taker) && taker.Key == enqueue.Key
-	if !isPair || taker.Precedes(enqueue) {
+	if !isPair || (taker.Precedes(enqueue) && !q.isRetryAfter(enqueue, taker)) {
 		return false
 	}
 	if s := q.subscriptionOf(taker.Key, q.h.ConsumerGroupOf(taker)); s != nil {
@@ -182,6 +186,36 @@ func (q *Queues) addTaking(t Taking, unused unusedDeliveries) bool {
 	wasUnused := unused.dequeues[t.Taker]
 	unused.dequeues[t.Taker] = false
 	return wasUnused && (isUnknown || taker.Result == enqueue.Argument)
+}
+
+// isRetryAfter reports whether an enqueue repeats one of unknown outcome, which may have led to an earlier delivery. It
+// must be the only acknowledged enqueue of its value.
+func (q *Queues) isRetryAfter(enqueue, delivery *histories.Operation) bool {
+	mayBeDelivered := false
+	for _, other := range q.attempts()[queuedValue{enqueue.Key, enqueue.Argument}] {
+		if other.Outcome == histories.Happened && other != enqueue {
+			return false
+		}
+		mayBeDelivered = mayBeDelivered || (other.Outcome == histories.Unknown && !delivery.Precedes(other))
+	}
+	return mayBeDelivered && delivery.Outcome == histories.Happened
+}
+
+// queuedValue is a value in one queue.
+type queuedValue struct {
+	queue int32
+	value histories.Datum
+}
+
+func enqueuesByValue(h *histories.History) map[queuedValue][]*histories.Operation {
+	enqueues := map[queuedValue][]*histories.Operation{}
+	for i := range h.Operations {
+		if op := &h.Operations[i]; op.F == histories.Enqueue {
+			value := queuedValue{op.Key, op.Argument}
+			enqueues[value] = append(enqueues[value], op)
+		}
+	}
+	return enqueues
 }
 
 // NoneLost confirms that each acknowledged message was delivered, or may still be in its queue, or may have gone to an
