@@ -107,6 +107,8 @@ func TestLocksWithTokens(t *testing.T) {
 		{"a fenced lock needs it", "lock-token-goes-back.log", "--ignore token --model fenced-lock", exitUndecided, "--field token=NAME"},
 		{"it rises", turns("token", "acquired", "41 42 50"), "--model fenced-lock", exitHolds, "3 tokens"},
 		{"it is given twice", turns("token", "acquired", "1 1 2"), "", exitViolated, "given out twice"},
+		{"a holder returns with it", "ts_s,instance,event,token 1,a,acquired,8 2,a,released,8 3,a,acquired,8 4,a,released,8 5,b,acquired,9", "", exitHolds, ""},
+		{"but not after another one", turns("token", "acquired", "1 2 3 1"), "", exitViolated, "went back"},
 		{"each lock has its own", "ts_ms,instance,event,lock,token 1,a,acquired,x,9 20,a,released,x,9 30,b,acquired,y,2 40,b,acquired,x,10", "", exitHolds, ""},
 		{"one tick has no order", "ts_s,instance,event,token 1,a,acquired,9 1,a,released,9 1,b,acquired,8 1,b,released,8", "", exitHolds, ""},
 		{"a holder repeats it", "ts_s,instance,event,token 1,a,acquired,8 2,a,acquired,8 3,a,released,8 4,b,acquired,9", "", exitHolds, ""},
@@ -199,6 +201,17 @@ func TestLocksAreDescribedAlike(t *testing.T) {
 		{"one lock", overlap, "", exitViolated, "a and b both held the lock x for 2.0 s"},
 		{"two jobs", "ts_ms,instance,event,job 1000,a,acquired,x 1200,a,acquired,y 1400,a,released,y 2000,b,acquired,x 2500,b,released,x 3000,a,released,x", "", exitUsage, "--field key=job"},
 		{"an election", strings.ReplaceAll(overlap, "acquired", "elected"), "", exitViolated, "a and b both acted as leader of x for 2.0 s"},
+	})
+}
+
+func TestASecondReleaseExtendsAHoldingOnlyIfItIsARetry(t *testing.T) {
+	t.Parallel()
+	const timedOut = "start_ms,end_ms,client,op,token,status 0,10,a,acquire,1,ok 100,150,a,release,1,timeout 200,230,b,acquire,2,ok 400,410,b,release,2,ok "
+	const release = "600,610,a,release,,ok"
+	checkLockCases(t, []lockCase{
+		{"a retry", timedOut + release, "", exitViolated, "both held the lock"},
+		{"after a refused attempt", timedOut + "500,550,a,acquire,,fail " + release, "", exitViolated, "both held the lock"},
+		{"after an attempt that may have succeeded", timedOut + "500,550,a,acquire,,timeout " + release, "", exitHolds, ""},
 	})
 }
 

@@ -15,8 +15,8 @@ import (
 //	a gets 41 and releases; b gets 41                            it was given out twice
 //	a gets 41; b gets 42; a renews with 41                       no new grant; the two holdings overlap instead
 //
-// Two grants are only compared if one surely came first. A leader that steps down may return in the same term, unless
-// another one has led since.
+// Two grants are only compared if one surely came first. A holder that steps down may return with the same token or
+// term, unless another one has held the lock since.
 
 // A numberedGrant is an event that gave an instance a token or a term.
 type numberedGrant struct {
@@ -64,7 +64,7 @@ func findSetbacks(grants []numberedGrant, key string, ofTerm bool) (setbacks []v
 	highest := make([]numberedGrant, 0, len(grants))
 	for i, g := range grants {
 		same, isRepeated := firstWith[g.number]
-		isReturn := ofTerm && isRepeated && same.node == g.node
+		isReturn := isRepeated && same.node == g.node
 		surelyEarlier, _ := slices.BinarySearchFunc(grants[:i], g.earliestGrant, func(other numberedGrant, at int64) int {
 			return cmp.Compare(other.at.Latest, at)
 		})

@@ -19,12 +19,16 @@ import (
 // unnamedLock is the lock of a line that names none, until traceLocks has found it.
 const unnamedLock = -1
 
+// mayTake is what an attempt to get a lock does if its outcome is unknown. traceLocks leaves these attempts out.
+const mayTake = "may take"
+
 // readLockLines returns each request that may change a lock, in the order of their times. instance is the role of the
 // fields that name the instance. Without them, each file is an instance.
 func readLockLines(p *plan.Plan, instance vocab.Role, given mapping.Mapping, a *plan.Account) (log plan.LockLog, err error) {
 	var instances, locks table.Dictionary[string]
 	hasNames := make([]bool, len(p.Table.Files))
 	var nameless []int
+	unanswered := map[string][]plan.LockChange{} // the attempts that may have taken each lock
 	log.Changes = make([]plan.LockChange, 0, len(p.Requests))
 	for i := range p.Requests {
 		r := &p.Requests[i]
@@ -43,11 +47,16 @@ func readLockLines(p *plan.Plan, instance vocab.Role, given mapping.Mapping, a *
 			hasNames[file] = true
 		}
 		c.Instance, _ = instances.Number(name)
+		lock := p.Name(*r, vocab.Scope, vocab.Key)
 		if !happened {
 			a.LeaveOut("attempts that report a failure or have no end", 1)
+			if c.Does == vocab.Leads && r.Outcome != vocab.Refused {
+				c.Does = mayTake
+				unanswered[lock] = append(unanswered[lock], c)
+			}
 			continue
 		}
-		if lock := p.Name(*r, vocab.Scope, vocab.Key); lock != "" {
+		if lock != "" {
 			c.Lock, _ = locks.Number(lock)
 		}
 		log.Changes = append(log.Changes, c)
@@ -64,6 +73,12 @@ func readLockLines(p *plan.Plan, instance vocab.Role, given mapping.Mapping, a *
 		locks.Number("")
 	}
 	log.Instances, log.Names = instances.Values, locks.Values
+	for lock, name := range log.Names {
+		for _, c := range unanswered[name] {
+			c.Lock = int32(lock)
+			log.Changes = append(log.Changes, c)
+		}
+	}
 	slices.SortFunc(log.Changes, func(a, b plan.LockChange) int { return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(a.Call, b.Call)) })
 	return log, nil
 }
@@ -116,6 +131,8 @@ func traceLocks(log plan.LockLog, a *plan.Account) plan.LockLog {
 	unnamed := map[string]bool{}
 	for _, c := range log.Changes {
 		switch {
+		case c.Does == mayTake: // a later release may be of this grant, and so is no retry of an earlier one
+			delete(t.failedReleases, c.Holder)
 		case c.Lock != unnamedLock:
 			lastLock[c.Instance] = c.Lock
 			t.add(c)
