@@ -167,8 +167,11 @@ func TestAHistoryThatShowsALossRaisesAnAlarm(t *testing.T) {
 func TestRareLossesRaiseAnAlarm(t *testing.T) {
 	t.Parallel()
 	for name, seed := range map[string]uint64{
-		"the first answer of a leader's new term is a short sum":        7002014,
-		"the next leader writes the lost value again, with its version": 108652,
+		"the first answer of a leader's new term is a short sum":           7002014,
+		"the next leader writes the lost value again, with its version":    108652,
+		"a leader's sum is short, and it answers last as a deposed leader": 9005382,
+		"a leader that is elected again lacks its own addition":            11035115,
+		"the next leader lacks a compare-and-set, on a key with appends":   11061502,
 	} {
 		run := asyncstore.Simulate(seed)
 		c := newTrial(t, seed, run.Render(run.Recorded))

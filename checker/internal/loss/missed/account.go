@@ -112,7 +112,7 @@ type Entry struct {
 func (e *Entry) Write() *histories.Operation { return e.Lacked[0].Operation }
 
 // MayBeFresh reports whether the entry depends on a guess about the order of overlapping writes. It does not if the
-// read also lacks a write that began after its own value was acknowledged, or that has a later version.
+// read also lacks a write that began after its own value was acknowledged, that has a later version, or that found that value.
 func (e *Entry) MayBeFresh() bool {
 	source := e.source.sourceOf(e.Read)
 	if ordered, isOrdered := e.source.(*orderedReads); isOrdered {
@@ -123,7 +123,8 @@ func (e *Entry) MayBeFresh() bool {
 	}
 	for write := range e.Acknowledged {
 		hasLaterVersion := e.Key >= 0 && source.Version != histories.UnknownVersion && write.Version > source.Version
-		if source.Precedes(write) || hasLaterVersion {
+		foundValue := write.F == histories.CAS && write.Argument == e.Read.Result
+		if source.Precedes(write) || hasLaterVersion || foundValue {
 			return false
 		}
 	}

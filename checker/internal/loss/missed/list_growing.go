@@ -17,7 +17,7 @@ type growingReads struct {
 	key     written.Key
 	writes  []written.Entry
 	endings []ending
-	// hidden has the entries that come before a complete read. list_hidden.go explains them, and addedAgain.
+	// hidden has the entries that a later read would hide. list_hidden.go explains them, and addedAgain.
 	addedAgain map[*histories.Operation]int32
 	hidden     []Entry
 	// elementsOfRead caches what certainlyLacks has unpacked.
@@ -62,9 +62,11 @@ func (a *accountant) newGrowingReads(key written.Key, reads []written.Entry) *gr
 		copies[numbers[c]-1] = append(copies[numbers[c]-1], read)
 	}
 	for _, reads := range copies {
-		g.endings = append(g.endings, g.findEnding(reads, missedBy))
+		end := g.findEnding(reads, missedBy)
+		g.endings = append(g.endings, end)
 		g.hidden = append(g.hidden, g.entriesBeforeAddedAgain(reads)...)
-		g.hidden = append(g.hidden, g.entriesOfShortSumsAtLeader(reads, g.endings[len(g.endings)-1].complete)...)
+		g.hidden = append(g.hidden, g.entriesOfShortSumsAtLeader(reads, end.complete)...)
+		g.hidden = append(g.hidden, g.entryOfLastShortSumAtLeader(reads, end)...)
 	}
 	return g
 }

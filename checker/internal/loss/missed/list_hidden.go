@@ -14,7 +14,7 @@ import (
 //	add 1; read {} at n2; add 1; read {1} at n2
 //
 // The first addition may be lost. Likewise, an addition that timed out may make up for one that a counter has lost. This
-// file lists the stale reads that a later complete read would hide.
+// file lists the stale reads that a later read would hide.
 
 // findAddedAgain returns, for each acknowledged addition whose element was added again later, where that began.
 func findAddedAgain(adds []written.Entry) map[*histories.Operation]int32 {
@@ -77,17 +77,40 @@ func (g *growingReads) entriesOfShortSumsAtLeader(reads []written.Entry, complet
 	if complete == nil || !g.mayBeMadeUp(g.key, complete) {
 		return nil
 	}
-	nodes := g.writers(g.key)
 	for _, read := range written.InvokedBetween(reads, 0, complete.Invoked) {
-		missed := g.missedByValue(read)
-		if missed == nil {
-			continue
-		}
-		last := g.lastAcknowledgedBefore(read.Operation)
-		if last != nil && nodes.SuccessionOf(nodes.HolderOf(last), last, read.Operation, complete.Completed) == leaders.TakesWrites {
-			lacked := written.InvokedBetween(g.writes, last.Invoked, last.Invoked+1)
-			entries = append(entries, Entry{Key: g.key, First: read.Operation, Read: read.Operation, Missed: missed, Lacked: lacked, Next: complete, source: g})
+		if e, isAtLeader := g.entryOfShortSumAtLeader(read, complete); isAtLeader {
+			entries = append(entries, e)
 		}
 	}
 	return entries
+}
+
+// entryOfLastShortSumAtLeader is for a copy of a counter that ends stale. Its node may have lost the lead by then, which
+// does not explain an earlier sum. So the last one that it returned as the leader has an entry of its own.
+func (g *growingReads) entryOfLastShortSumAtLeader(reads []written.Entry, end ending) []Entry {
+	if g.Kind != written.Counters || end.lastStale == nil {
+		return nil
+	}
+	for _, read := range slices.Backward(written.InvokedBetween(reads, end.firstStale.Invoked, histories.Open)) {
+		e, isAtLeader := g.entryOfShortSumAtLeader(read, nil)
+		if isAtLeader && e.Read == end.lastStale { // which has the entry of the ending
+			break
+		}
+		if isAtLeader {
+			return []Entry{e}
+		}
+	}
+	return nil
+}
+
+// entryOfShortSumAtLeader returns the entry of a read, if its sum was too small and its node took the writes.
+func (g *growingReads) entryOfShortSumAtLeader(read written.Entry, next *histories.Operation) (_ Entry, isAtLeader bool) {
+	e := Entry{Key: g.key, First: read.Operation, Read: read.Operation, Missed: g.missedByValue(read), Next: next, source: g}
+	last := g.lastAcknowledgedBefore(read.Operation)
+	if e.Missed == nil || last == nil {
+		return e, false
+	}
+	e.Lacked = written.InvokedBetween(g.writes, last.Invoked, last.Invoked+1)
+	nodes := g.writers(g.key)
+	return e, nodes.SuccessionOf(nodes.HolderOf(last), last, read.Operation, e.until()) == leaders.TakesWrites
 }

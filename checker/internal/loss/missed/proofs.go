@@ -31,7 +31,7 @@ func (s *situation) isLostAtNextLeader() bool {
 // store that has the change, and a node that has restarted may still replay its log.
 func (s *situation) findOwnWrite() *histories.Operation {
 	own := s.nodes.AckAsNextLeader(s.holder, s.Write(), s.Read)
-	if own == nil || s.Timeline.Scopes.NamesLeaders(s.Read) {
+	if own == nil || s.Timeline.Scopes.NamesLeaders(s.Read) || s.mayLeadOnlyOtherKeys() {
 		return nil
 	}
 	killsReaderLater := func(f *recorded.Fault) bool { return f.MayKill() && f.Start > own.Invoked }

@@ -289,3 +289,13 @@ func TestAFormerLeaderThatWritesFirstNeedsItsResignationAndTheNextVersion(t *tes
 		}
 	}
 }
+
+func TestAWriteOfAnotherKeyProvesNoLossIfEachKeyHasItsOwnOrder(t *testing.T) {
+	t.Parallel()
+	const story = "1s a write x 1; 2s start-isolate a; 3s b write y 2; 4s b read y 2 path=p; 5s b read x nil path=p"
+	for steps, want := range map[string]int{story: 1, "0s ordered-per-key p; " + story: 0} {
+		if lost := NewAccount(inputOf(t, written.Registers, steps)).Lost; len(lost) != want {
+			t.Errorf("%s: %d entries are lost, want %d", steps, len(lost), want)
+		}
+	}
+}

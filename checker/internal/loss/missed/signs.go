@@ -15,13 +15,13 @@ import (
 func (s *situation) wasTakenBack() bool { return s.lacksWriteForCertain() && s.WentBack() }
 
 // isLackedByLeader finds a reader that already takes the writes: "n2 leads; read 1 at n2; write 3 at n2". If the lacked
-// writes are its own, it must have gone on writing.
+// writes are of its own term, it must have gone on writing.
 func (s *situation) isLackedByLeader() bool {
 	if s.Reader != leaders.TakesWrites || s.mayOnlyFollow() || !s.lacksWriteForCertain() {
 		return false
 	}
-	lacksOthersWrite := s.Read.Node != s.Write().Node || !s.heldAllLackedWrites()
-	return (lacksOthersWrite || s.WritesOn) && !s.isStillApplyingOldWrites()
+	lacksInheritedWrite := s.Read.Node != s.Write().Node || !s.heldAllLackedWrites() || s.nodes.HasLedAfter(s.holder, s.Read)
+	return (lacksInheritedWrite || s.WritesOn) && !s.isStillApplyingOldWrites()
 }
 
 // isLackedBeyondLag finds a reader that leads later, and until then lacked the write for longer than any node may lag.
@@ -71,11 +71,15 @@ func (s *situation) mayHaveForwardedLastWrite() bool {
 	return s.lag() < briefLag && slices.ContainsFunc(s.Index.Writes(s.Key), isOtherNode)
 }
 
-// hasTakenOverAfter reports whether the reader acknowledged a write between another node's write and the read. If each
-// key has an order of its own, it may also have a leader of its own, and only a write of that key counts.
+// hasTakenOverAfter reports whether the reader acknowledged a write between another node's write and the read.
 func (s *situation) hasTakenOverAfter(write *histories.Operation) bool {
-	mayLeadOnlyOtherKeys := s.History.OrderedPerKey()[s.Read.Path] && !s.writesKeyBefore(s.Read.Completed)
-	return len(s.nodes.Acks(s.Read.Node, write.Invoked+1, s.Read.Completed)) > 0 && !mayLeadOnlyOtherKeys
+	return len(s.nodes.Acks(s.Read.Node, write.Invoked+1, s.Read.Completed)) > 0 && !s.mayLeadOnlyOtherKeys()
+}
+
+// mayLeadOnlyOtherKeys reports whether the reader's writes may say nothing about who leads the key of the read. If each key
+// has an order of its own, it may also have a leader of its own.
+func (s *situation) mayLeadOnlyOtherKeys() bool {
+	return !s.nodes.NamesLeaders() && s.History.OrderedPerKey()[s.Read.Path] && !s.writesKeyBefore(s.Read.Completed)
 }
 
 // writesKeyBefore reports whether the reader acknowledged a write of the key that was sent after the lacked write, and
