@@ -121,7 +121,8 @@ func assembleVerdict(ctx context.Context, in checkInput, reads readResults, loss
 	}
 	v.Facts.NothingTested = v.whyNothingTested(h, d, in.options, in.state)
 	v.addDoubts(slices.Concat(doubtsAboutEnd(h, d), outages.doubts, v.missingEvidence(h)))
-	if d == catalog.Mutex && in.options.Model == (Model{}) && v.Kept == Holds {
+	isDetectedMutex := d == catalog.Mutex && in.options.Model == Model{}
+	if isDetectedMutex && v.Levels[Linearizable] == Holds {
 		v.addDoubts(doubtsAboutHolders(h))
 	}
 	return v.verdict()

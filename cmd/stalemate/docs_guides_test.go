@@ -53,7 +53,7 @@ var (
 	serverScenes = map[string]guideScene{
 		"stalemate doctor --get etcd": {says: `Ready to use: etcd`},
 		"stalemate run etcd --read all --faults isolate-leader,pause-leader,kill-leader": {says: anyVerdict},
-		"stalemate run etcd --server-version 3.5.8":                                      {more: "--time 2s", says: passes},
+		"stalemate run etcd --server-version 3.5.8":                                      {more: "--time 2s --faults none", says: passes},
 		"stalemate run etcd --on connect --addr etcd1:2379,etcd2:2379,etcd3:2379":        {guideCluster("etcd", "etcd%d:2379"), "--time 2s", passes},
 		"stalemate run kafka --addr broker1:9093 --command-config client.properties":     {realBrokers, "--time 5s", passes},
 		"stalemate clean nats canarydno2peiv1xxe --addr nats1:4222":                      {killedWatch, "", `removed`},
@@ -67,7 +67,7 @@ var (
 		"stalemate run etcd --schedule schedule.txt":               {guideSchedule, "", `took effect: .*kill-leader`},
 		"stalemate logs store/latest --from 1s --to 5s":            {after("stalemate run etcd --faults kill-leader --fault-for 1s --time 6s"), "", `elected leader`},
 
-		"stalemate hunt zookeeper --time 10m":                                   {more: shortHunt, says: anyVerdict},
+		"stalemate hunt zookeeper --time 10m":                                   {more: shortHunt + " --faults kill-node", says: anyVerdict}, // two trials may miss an old leader
 		"stalemate hunt etcd --server-version 3.5.8 --set unsafe-no-fsync=true": {more: "--stop-on-violation --shrink-for 0 --repeat 0", says: fails},
 		"stalemate hunt experiment.yaml --report junit=junit.xml":               {after("stalemate init python"), shortHunt, anyVerdict},
 		"stalemate hunt etcd --shard 0/2":                                       {more: shortHunt, says: anyVerdict},

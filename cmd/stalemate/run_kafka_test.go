@@ -39,8 +39,10 @@ func expectDeposedBroker(t *testing.T, args ...string) {
 	if e.Key == "" || e.Path != "fetch" || e.Successor.Node == e.Node || len(e.Faults()) == 0 || !slices.Contains(e.Faults()[0].Targets, e.Node) {
 		t.Errorf("got the episode %+v", e)
 	}
-	if !strings.Contains(strings.Join(strings.Fields(out), " "), e.Text) {
-		t.Errorf("the output lacks %q: %s", e.Text, out)
+	for _, step := range v.Incident.Story() {
+		if !strings.Contains(strings.Join(strings.Fields(out), " "), step.Text) {
+			t.Errorf("the output lacks %q: %s", step.Text, out)
+		}
 	}
 }
 
