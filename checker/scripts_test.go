@@ -96,6 +96,7 @@ func TestWhatIsGivenTakesEffectOrIsRefused(t *testing.T) {
 		{"acquire 2; release nil; acquire 1", checker.Options{}, "refused: set --model fenced-lock"},
 		{"acquire 1; release nil; acquire 2; release nil; acquire 2", checker.Options{}, "refused: set --model fenced-lock"},
 		{"acquire 2 -> 2; release nil; acquire 1 -> 1", checker.Options{}, "holds"},
+		{"1s acquire 5; 2s release nil; 3s..9s 1: acquire 6; 4s acquire 4; 5s release nil", checker.Options{}, "refused: --model fenced-lock"},
 		{"acquire 2; release nil; acquire 1", checker.Options{Model: checker.Mutex}, "holds"},
 		{"acquire 2; acquire 1", checker.Options{}, "violated"},
 

@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
@@ -112,8 +113,13 @@ func wholeHistoryModel(name string, subject verdicts.Subject, d Descriptor, allo
 // tokens, that is a violation, since tokens must increase. If they mean something else, it is
 // harmless. Only the user knows which. A number that is always the same is not taken for a token.
 func errIfTokensFall(h *histories.History) error {
-	last := make([]*histories.Operation, len(h.Keys))
-	firstNotIncreasing := model.NoOp
+	type grant struct {
+		*histories.Operation
+		index int32
+		token int64
+	}
+	var grants []grant
+	firstToken := map[int32]int64{}
 	doTokensDiffer := false
 	for i := range h.Operations {
 		op := &h.Operations[i]
@@ -121,19 +127,26 @@ func errIfTokensFall(h *histories.History) error {
 		if op.F != histories.Acquire || !isInteger || !mayReturnToken(h, op) {
 			continue
 		}
-		if previous := last[op.Key]; previous != nil {
-			previousToken, _ := h.Data.Unpack(previous.Result).AsInt()
-			doTokensDiffer = doTokensDiffer || previousToken != token
-			if firstNotIncreasing == model.NoOp && token <= previousToken && previous.Precedes(op) {
-				firstNotIncreasing = int32(i)
+		grants = append(grants, grant{Operation: op, index: int32(i), token: token})
+		if _, isKnown := firstToken[op.Key]; !isKnown {
+			firstToken[op.Key] = token
+		}
+		doTokensDiffer = doTokensDiffer || token != firstToken[op.Key]
+	}
+	// Each grant is compared with all that had ended before it began.
+	ended := slices.SortedFunc(slices.Values(grants), func(a, b grant) int { return cmp.Compare(a.Completed, b.Completed) })
+	highest := map[int32]int64{}
+	for _, next := range grants {
+		for ; len(ended) > 0 && ended[0].Precedes(next.Operation); ended = ended[1:] {
+			if before, isKnown := highest[ended[0].Key]; !isKnown || ended[0].token > before {
+				highest[ended[0].Key] = ended[0].token
 			}
 		}
-		last[op.Key] = op
+		if before, isKnown := highest[next.Key]; doTokensDiffer && isKnown && next.token <= before {
+			return model.Malformed(h, next.index, "returned a number that is not above the one before; set --model fenced-lock if these are tokens, or else --model mutex")
+		}
 	}
-	if !doTokensDiffer || firstNotIncreasing == model.NoOp {
-		return nil
-	}
-	return model.Malformed(h, firstNotIncreasing, "returned a number that is not above the one before; set --model fenced-lock if these are tokens, or else --model mutex")
+	return nil
 }
 
 // mayReturnToken reports whether the result of an acquire may be a token. One that repeats the argument is none, since the
