@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/internal/histories"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
@@ -115,7 +116,6 @@ func wholeHistoryModel(name string, subject verdicts.Subject, d Descriptor, allo
 func errIfTokensFall(h *histories.History) error {
 	type grant struct {
 		*histories.Operation
-		index int32
 		token int64
 	}
 	var grants []grant
@@ -127,11 +127,14 @@ func errIfTokensFall(h *histories.History) error {
 		if op.F != histories.Acquire || !isInteger || !mayReturnToken(h, op) {
 			continue
 		}
-		grants = append(grants, grant{Operation: op, index: int32(i), token: token})
+		grants = append(grants, grant{Operation: op, token: token})
 		if _, isKnown := firstToken[op.Key]; !isKnown {
 			firstToken[op.Key] = token
 		}
 		doTokensDiffer = doTokensDiffer || token != firstToken[op.Key]
+	}
+	if !doTokensDiffer {
+		return nil
 	}
 	// Each grant is compared with all that had ended before it began.
 	ended := slices.SortedFunc(slices.Values(grants), func(a, b grant) int { return cmp.Compare(a.Completed, b.Completed) })
@@ -142,8 +145,8 @@ func errIfTokensFall(h *histories.History) error {
 				highest[ended[0].Key] = ended[0].token
 			}
 		}
-		if before, isKnown := highest[next.Key]; doTokensDiffer && isKnown && next.token <= before {
-			return model.Malformed(h, next.index, "returned a number that is not above the one before; set --model fenced-lock if these are tokens, or else --model mutex")
+		if before, isKnown := highest[next.Key]; isKnown && next.token <= before {
+			return model.Malformed(h, recorded.IndexOf(h, next.Operation), "returned a number that is not above the one before; set --model fenced-lock if these are tokens, or else --model mutex")
 		}
 	}
 	return nil

@@ -154,7 +154,9 @@ func (s Finder) applyRules(ctx context.Context, order OrderFacts, checked Checke
 		return &missed.Account{}
 	}
 	unfenced := s.unfencedWrites()
-	if order.Linearizable == verdicts.Holds && checked.Orders == nil && len(unfenced) == 0 { // no rule can apply
+	// With an error of the clocks, a history may count as linearizable and still have an order with stale reads.
+	hasOnlyFreshReads := order.Linearizable == verdicts.Holds && checked.Orders == nil
+	if hasOnlyFreshReads && len(unfenced) == 0 { // no rule can apply
 		return &missed.Account{}
 	}
 	search := s.newStaleSearch()
@@ -163,7 +165,7 @@ func (s Finder) applyRules(ctx context.Context, order OrderFacts, checked Checke
 		Kind: s.model.ValueKind(), HasLists: s.hasLists(), HasAppends: s.model.Object == model.KeyValue,
 		Orders: checked.Orders, FoundStale: s.stale.missedBy, IsPathLinearizable: order.IsPathLinearizable, MaxLag: s.maxLag,
 		IsOnRecord: s.record.has, RecordOverrulesReads: s.record.overrulesReads, Unfenced: unfenced,
-		Linearizable: order.Linearizable, OrderedLag: order.OrderedLag,
+		Linearizable: order.Linearizable, OrderedLag: order.OrderedLag, HasOnlyFreshReads: hasOnlyFreshReads,
 	}
 	if s.model.HasRegistersAsKeys() {
 		in.Registers = func() (*histories.History, *written.Index) {

@@ -51,9 +51,7 @@ func (s Finder) countLosses(order OrderFacts, misses *missed.Account) Proven {
 	lost := s.witnessesOfLosses(misses)
 	count := len(lost)
 	for _, proof := range misses.FindingsWith(missed.Lost) {
-		if proof.Write == nil { // a sum does not show which additions it lacks
-			count += proof.Count
-		}
+		count += proof.MissingAdditions
 	}
 	switch {
 	case order.LostInAnomalies > 0: // the log or the check of transactions has counted the losses

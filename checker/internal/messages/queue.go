@@ -63,9 +63,11 @@ func (lists *matcher) match(h *histories.History, m queued) (from, left []int32)
 			left = append(left, i)
 		}
 	}
-	if n := deliveryBeforeRetry(h, m, from); len(left) == 1 && n >= 0 {
-		from[n] = left[0]
-		left = left[:0]
+	if len(left) == 1 {
+		if n := deliveryBeforeRetry(h, m, from); n >= 0 {
+			from[n] = left[0]
+			left = left[:0]
+		}
 	}
 	*lists = matcher{free, from, left}
 	return from, left

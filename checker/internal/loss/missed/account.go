@@ -32,6 +32,8 @@ type Input struct {
 	FoundStale func(written.Key, *histories.Operation) *histories.Operation
 	// Linearizable and OrderedLag are the answers for these levels.
 	Linearizable, OrderedLag verdicts.Answer
+	// HasOnlyFreshReads is set if no read can lack a write, so that only the rules about the whole history apply.
+	HasOnlyFreshReads bool
 	// Registers is nil unless all keys are registers. It returns the history in which a delete is a write of nil, and its index.
 	Registers func() (*histories.History, *written.Index)
 	// Unfenced has the writes that deposed leaders acknowledged.
@@ -47,12 +49,6 @@ type Input struct {
 	// MayBeStale searches whether a read is stale, for the objects whose values Index cannot interpret.
 	// It is nil if FoundStale knows all stale reads. first is the first read of the key, and changes are the operations that change the key.
 	MayBeStale func(read, first *histories.Operation, changes []written.Entry) bool
-}
-
-// hasOnlyFreshReads reports whether no read can lack a write. With an error of the clocks, a history may count as
-// linearizable and still have an order with stale reads.
-func (in *Input) hasOnlyFreshReads() bool {
-	return in.Linearizable == verdicts.Holds && in.Orders == nil
 }
 
 // Fate is what became of the writes that an entry or a finding is about.
@@ -171,10 +167,10 @@ type Account struct {
 // Finding is a proof or a sign of a loss that no single read shows.
 type Finding struct {
 	Fate Fate
-	// Count is the number of writes that a proof shows to be lost. If it says which write that is, Witness is the
-	// read or write that shows the loss.
-	Count          int
-	Write, Witness *histories.Operation
+	// A proof names the lost Write, and the read or write that is its Witness. A sum does not show which additions it
+	// lacks, so its proof has only their number.
+	Write, Witness   *histories.Operation
+	MissingAdditions int
 	// Text describes a sign, and Remedy what would settle the question. Entry has the last read that shows it, or is nil.
 	Text, Remedy string
 	Entry        *Entry
@@ -218,7 +214,7 @@ func NewAccount(in Input) *Account { return accountWith(in, rules) }
 func accountWith(in Input, table []rule) *Account {
 	a := newAccountant(in)
 	account := &Account{}
-	if !in.hasOnlyFreshReads() {
+	if !in.HasOnlyFreshReads {
 		account, a.overwriting = a.accountForReads(table)
 	}
 	a.hasReadThatProvesLoss = len(account.Lost) > 0

@@ -57,7 +57,7 @@ func rollbackRule(find func(*rollbackFinder) lostWrites) func(*accountant) []Fin
 		}
 		lost := find(a.rollbacks())
 		for _, write := range slices.Sorted(maps.Keys(lost)) {
-			found = append(found, Finding{Count: 1, Write: &a.History.Operations[write], Witness: &a.History.Operations[lost[write]]})
+			found = append(found, Finding{Write: &a.History.Operations[write], Witness: &a.History.Operations[lost[write]]})
 		}
 		return found
 	}

@@ -22,7 +22,7 @@ func (a *accountant) findShortFinalSums() (found []Finding) {
 			continue
 		}
 		if count := a.countMissingAdditions(key, finalReads); count > 0 {
-			found = append(found, Finding{Count: count})
+			found = append(found, Finding{MissingAdditions: count})
 		}
 	}
 	return found
