@@ -52,6 +52,9 @@ func findHoldings(h *histories.History) (holdings []holding, hasOwners bool) {
 	var releases, ownReleases int
 	for i := range h.Operations {
 		op := &h.Operations[i]
+		if op.F == histories.Acquire && op.Outcome == histories.Failed { // a holder whose second attempt is refused keeps the lock
+			continue
+		}
 		lock := lockOfClient{key: op.Key, process: op.Process}
 		n, isHolder := current[lock]
 		if isHolder {

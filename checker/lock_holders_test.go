@@ -19,6 +19,7 @@ func TestTwoHoldersOfADetectedMutexAreNoPass(t *testing.T) {
 		{Script: timedOut + "4: release; " + twoHolders, Options: detected, Want: inDoubt},
 		{Script: timedOut + "4: release; " + twoHolders, Options: checker.Options{Model: checker.Mutex}, Want: "holds"},
 		{Script: "1: acquire info; 4: release info; " + twoHolders, Options: detected, Want: inDoubt},
+		{Script: timedOut + "4: release; 2: acquire; 2: acquire fail; 3: acquire", Options: detected, Want: inDoubt},
 		// Client 1 releases twice, and so frees the lock of client 2.
 		{Script: "1: acquire; 1: release; 2: acquire; 1: release; 3: acquire; 3: release", Options: detected, Want: inDoubt},
 		{Script: timedOut + twoHolders, Options: detected, Want: "violated"},
